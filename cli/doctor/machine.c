@@ -23,6 +23,7 @@
 #include "node/core/config_warnings.h"
 #include "node/core/peers/socket.h"
 #include "node/core/peers/url_place.h"
+#include "node/serve/descriptors.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -42,7 +43,6 @@
 #include <unistd.h>
 
 #define PEM_MAX       ((size_t)256 * 1024)
-#define FILES_LEAST   4096u
 #define SYNC_HANGS_MS 10000
 #define SYNCS         9
 #define SYNC_SLOW_MS  50
@@ -357,10 +357,10 @@ static void find_limits(struct findings *out)
 {
     struct rlimit files;
 
-    if (getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_max < FILES_LEAST) {
+    if (getrlimit(RLIMIT_NOFILE, &files) == 0 && files.rlim_max < DESCRIPTORS_ADVISED) {
         findings_add(out, FINDING_SOON, "limits", "a process may open only %llu files",
                      (unsigned long long)files.rlim_max);
-        findings_fix(out, "Clients have to wait when file descriptors run out. Set "
+        findings_fix(out, "Pulls fail when file descriptors run out. Set "
                           "LimitNOFILE=65536 in the service.");
     }
 }

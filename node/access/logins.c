@@ -1,9 +1,8 @@
 /* The cache of checked passwords, and the queue for hashing the others. One check:
  *
  *   start --cached, throttled, or no place in the queue--> answered at once
- *     |
+ *     +--the same password is being checked--> answered with that result
  *   waiting --a free thread--> running --> cached, answered
- *     +--a check of the same password ends--> answered with its result
  *     `--a more deserving check needs its place--> ERROR_BUSY
  *
  * A password that is wrong here goes on to the directories (deliver()). The caller owns the check
@@ -62,8 +61,9 @@ struct logins {
     uint8_t key[32];
     struct slot right[LOGINS_CACHE_MAX], wrong[LOGINS_CACHE_MAX]; /* Direct-mapped by the mac. */
     struct attempts *attempts;
-    struct list waiting, running;            /* Lists of checks. */
-    unsigned n_running, n_favored, n_others; /* The last two count waiting checks. */
+    struct list waiting, running; /* Lists of checks. */
+    unsigned n_running, n_repeats;
+    unsigned n_favored, n_others; /* Waiting checks. */
     struct login_gossip *gossip;
     struct directory_logins *external;
     struct timing_mask *timing_mask;
@@ -174,20 +174,17 @@ bool logins_hear(struct logins *logins, struct bytes gossip)
 
 /* --- the queue -------------------------------------------------------------------------------- */
 
-static bool is_same(const struct login_check *a, const struct login_check *b)
+/* Returns the list's check of the same password, or NULL. */
+static struct login_check *find_same(struct list *checks, const struct login_check *check)
 {
-    return a->revision == b->revision && password_hash_equal(a->key, b->key);
-}
+    LIST_FOR_EACH (at, checks) {
+        struct login_check *other = container_of(at, struct login_check, link);
 
-/* Does the list have a check of the same password? */
-static bool has_duplicate(const struct list *checks, const struct login_check *check)
-{
-    for (const struct list *at = checks->next; at != checks; at = at->next) {
-        if (is_same(container_of(at, struct login_check, link), check)) {
-            return true;
+        if (other->revision == check->revision && password_hash_equal(other->key, check->key)) {
+            return other;
         }
     }
-    return false;
+    return NULL;
 }
 
 static void leave_queue(struct logins *logins, struct login_check *check)
@@ -199,7 +196,7 @@ static void leave_queue(struct logins *logins, struct login_check *check)
 }
 
 /* The waiting check to serve next, or (is_last) the one to drop if another needs its place: see the
- * header. NULL: all of them wait for the result of a running check. */
+ * header. NULL: there is none. */
 static struct login_check *choose(struct logins *logins, bool is_last)
 {
     uint64_t now_ms = clock_monotonic_ms();
@@ -211,7 +208,7 @@ static struct login_check *choose(struct logins *logins, bool is_last)
         unsigned load =
             check->is_from_known ? 0 : 1 + attempts_load(logins->attempts, &check->origin, now_ms);
 
-        if (is_last ? check->is_favored : has_duplicate(&logins->running, check)) {
+        if (is_last && check->is_favored) {
             continue;
         }
         if (chosen == NULL || (is_last ? load >= least : load < least)) {
@@ -237,14 +234,22 @@ static void answer_run(struct task *task)
     deliver(check, check->answer);
 }
 
-/* Answer a waiting check on its own worker's loop. */
-static void answer(struct logins *logins, struct login_check *check, enum error error)
+/* Answer a check on its own worker's loop. */
+static void answer(struct login_check *check, enum error error)
 {
-    leave_queue(logins, check);
     check->answer = error;
     check->retry_ms = 1000;
     check->task.run = answer_run;
     mailbox_post(&check->worker->mailbox, &check->task);
+}
+
+static void answer_repeats(struct logins *logins, struct login_check *check, enum error error)
+{
+    LIST_FOR_EACH (at, &check->repeats) {
+        list_remove(at);
+        logins->n_repeats--;
+        answer(container_of(at, struct login_check, link), error);
+    }
 }
 
 /* Runs in libuv's pool. */
@@ -323,21 +328,6 @@ static void rehash(struct login_check *check)
 
 /* --- the end of a check ----------------------------------------------------------------------- */
 
-/* All checks that wait with the same password get the result, too. */
-static void answer_duplicates(struct logins *logins, const struct login_check *check)
-{
-    struct list *at = logins->waiting.next;
-
-    while (at != &logins->waiting) {
-        struct login_check *duplicate = container_of(at, struct login_check, link);
-
-        at = at->next;
-        if (is_same(duplicate, check)) {
-            answer(logins, duplicate, check->is_right ? OK : ERROR_UNAUTHORIZED);
-        }
-    }
-}
-
 static void hash_done_cb(struct pool_work *work)
 {
     struct login_check *check = container_of(work, struct login_check, work);
@@ -354,7 +344,7 @@ static void hash_done_cb(struct pool_work *work)
     } else {
         remember(logins->wrong, check, now_ms + LOGINS_WRONG_MS);
     }
-    answer_duplicates(logins, check);
+    answer_repeats(logins, check, check->is_right ? OK : ERROR_UNAUTHORIZED);
     start_next(logins);
     uv_mutex_unlock(&logins->lock);
     if (check->is_right || check->is_counted) {
@@ -374,8 +364,8 @@ static bool find_place(struct logins *logins, const struct login_check *check, u
 {
     struct login_check *last;
 
-    if (check->is_favored) { /* Anybody can repeat a password, and must not take all places. */
-        return logins->n_favored < (check->is_from_known ? 2u : 1u) * LOGINS_KNOWN_MAX;
+    if (check->is_favored) {
+        return logins->n_favored < 2 * LOGINS_KNOWN_MAX;
     }
     if (logins->n_others < LOGINS_QUEUE_MAX) {
         return true;
@@ -386,7 +376,30 @@ static bool find_place(struct logins *logins, const struct login_check *check, u
         attempts_load(logins->attempts, &check->origin, now_ms)) {
         return false;
     }
-    answer(logins, last, ERROR_BUSY);
+    leave_queue(logins, last);
+    answer_repeats(logins, last, ERROR_BUSY);
+    answer(last, ERROR_BUSY);
+    return true;
+}
+
+/* A repeated password costs no hashing. But anybody can repeat one, and must not take all places.
+ */
+static bool join_same(struct logins *logins, struct login_check *first, bool is_waiting,
+                      struct login_check *check)
+{
+    unsigned factor = check->is_from_known ? 2 : 1;
+
+    if (logins->n_repeats >= factor * LOGINS_REPEATS_MAX) {
+        return false;
+    }
+    if (is_waiting && !first->is_favored && logins->n_favored < factor * LOGINS_KNOWN_MAX) {
+        first->is_favored = true;
+        logins->n_favored++;
+        logins->n_others--;
+    }
+    first->is_from_known |= check->is_from_known;
+    list_append(&first->repeats, &check->link);
+    logins->n_repeats++;
     return true;
 }
 
@@ -394,7 +407,7 @@ static bool find_place(struct logins *logins, const struct login_check *check, u
 static enum error enter(struct logins *logins, struct login_check *check)
 {
     uint64_t now_ms = clock_monotonic_ms();
-    bool is_duplicate;
+    struct login_check *first, *waiting;
 
     if (check->is_known && is_remembered(logins->right, check, now_ms)) {
         return OK;
@@ -402,21 +415,26 @@ static enum error enter(struct logins *logins, struct login_check *check)
     if (is_remembered(logins->wrong, check, now_ms)) {
         return ERROR_UNAUTHORIZED;
     }
-    is_duplicate = has_duplicate(&logins->running, check) || has_duplicate(&logins->waiting, check);
-    check->retry_ms = is_duplicate ? 0
-                                   : attempts_wait_ms(logins->attempts, check->origin.pair, now_ms);
+    waiting = find_same(&logins->waiting, check);
+    first = waiting != NULL ? waiting : find_same(&logins->running, check);
+    check->retry_ms =
+        first != NULL ? 0 : attempts_wait_ms(logins->attempts, check->origin.pair, now_ms);
     check->is_delayed = check->retry_ms > 0;
     if (check->is_delayed) {
         return ERROR_BUSY;
     }
-    check->is_from_known = attempts_is_known(logins->attempts, check->origin.pair, now_ms);
-    check->is_favored = is_duplicate || check->is_from_known;
+    check->is_favored = check->is_from_known =
+        attempts_is_known(logins->attempts, check->origin.pair, now_ms);
+    check->is_counted = false;
+    check->retry_ms = 1000;
+    if (first != NULL) {
+        return join_same(logins, first, waiting != NULL, check) ? ERROR_CANCELED : ERROR_BUSY;
+    }
     if (!find_place(logins, check, now_ms)) {
-        check->retry_ms = 1000;
         return ERROR_BUSY;
     }
-    check->is_counted = !is_duplicate &&
-                        attempts_begin(logins->attempts, &check->origin, check->key, now_ms);
+    check->is_counted = attempts_begin(logins->attempts, &check->origin, check->key, now_ms);
+    list_init(&check->repeats);
     list_append(&logins->waiting, &check->link);
     logins->n_favored += check->is_favored;
     logins->n_others += !check->is_favored;

@@ -37,10 +37,11 @@ struct worker;
 
 #define LOGINS_HASHES_MAX 2
 /* The most waiting checks for accounts that did not log in recently. */
-#define LOGINS_QUEUE_MAX 64
-#define LOGINS_KNOWN_MAX 256 /* Repeated passwords; twice as many with accounts that did. */
-#define LOGINS_CACHE_MAX 1024
-#define LOGINS_WRONG_MS  30000
+#define LOGINS_QUEUE_MAX   64
+#define LOGINS_KNOWN_MAX   256   /* Repeated passwords; twice as many with accounts that did. */
+#define LOGINS_REPEATS_MAX 10000 /* Checks that wait for another one's result; likewise. */
+#define LOGINS_CACHE_MAX   1024
+#define LOGINS_WRONG_MS    30000
 
 struct logins; /* One per node, in its access cache. */
 
@@ -101,6 +102,7 @@ struct login_check {
     struct pool_work work;
     struct task task;
     struct list link;
+    struct list repeats; /* The checks of the same password that wait for this one. */
     login_check_cb cb;
 };
 

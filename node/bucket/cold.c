@@ -166,7 +166,7 @@ struct cold *cold_open(struct worker *home)
                                 .note_wrong = sample_note_wrong};
     reads->home = home;
     reads->downloads =
-        downloads_open(home, &bucket_origin, reads, home->self->config->free_space_mark);
+        downloads_open(home, &bucket_origin, reads, home->self->config->free_space_mark, SIZE_MAX);
     list_init(&reads->losses);
     return &reads->cold;
 }

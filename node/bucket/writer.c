@@ -1,6 +1,7 @@
 /* Each object is an item:
  *
- *   (found) --bucket.begin--> QUEUED --> SENDING --> SENT --bucket.stored--> (forgotten)
+ *   FREE --bucket.begin--> QUEUED --> SENDING --> SENT --bucket.stored--> TOLD --> FREE
+ *                                                  ^------ no answer -------'
  *
  * To give up, the writer just forgets the item. Whatever the log has as begun by this member, and
  * is no item, gets abandoned: that covers failures, unclear proposals and restarts alike. One
@@ -77,6 +78,17 @@ struct writer {
     size_t n_rivals;
 };
 
+static void item_enter(struct item *item, enum item_state state)
+{
+    PRE(item->state != ITEM_FREE && item->put == NULL);
+    PRE(state == ITEM_FREE || state == item->state + 1 ||
+        (state == ITEM_SENT && item->state == ITEM_TOLD));
+    item->writer->n_puts -= item->state == ITEM_SENDING;
+    item->writer->n_puts += state == ITEM_SENDING;
+    item->state = state;
+    POST(item->writer->n_puts <= PUTS_AT_ONCE);
+}
+
 static size_t count_items(struct writer *writer, enum item_state state)
 {
     size_t n = 0;
@@ -139,7 +151,7 @@ static void proposed_cb(struct periodic_proposal *propose, enum error error,
     }
     for (struct item *item = writer->items; item < writer->items + ITEMS_MAX; item++) {
         if (item->state == ITEM_TOLD) {
-            item->state = error == OK ? ITEM_FREE : ITEM_SENT;
+            item_enter(item, error == OK ? ITEM_FREE : ITEM_SENT);
         }
     }
     writer->retry_ms = is_applied ? 0 : uv_now(&writer->home->loop) + RETRY_MS;
@@ -166,7 +178,7 @@ static void tell_stored(struct writer *writer)
 
     for (struct item *item = writer->items; item < writer->items + ITEMS_MAX; item++) {
         if (item->state == ITEM_SENT) {
-            item->state = ITEM_TOLD;
+            item_enter(item, ITEM_TOLD);
             names[n++] = item->name;
         }
     }
@@ -293,9 +305,9 @@ static void sent_cb(void *data, enum error error, const struct reason *why)
     struct item *item = data;
     struct writer *writer = item->writer;
 
-    item->state = error == OK ? ITEM_SENT : ITEM_FREE;
+    PRE(item->state == ITEM_SENDING);
     item->put = NULL;
-    writer->n_puts--;
+    item_enter(item, error == OK ? ITEM_SENT : ITEM_FREE);
     if (!periodic_end(&writer->job)) {
         return;
     }
@@ -316,8 +328,7 @@ static void send_item(struct writer *writer, struct item *item)
 
     object_key(&writer->bucket->kept.record, &item->name, key);
     snprintf(sums_key, sizeof sums_key, "%s" OBJECT_SUMS_SUFFIX, key);
-    item->state = ITEM_SENDING;
-    writer->n_puts++;
+    item_enter(item, ITEM_SENDING);
     periodic_begin(&writer->job);
     item->put = put_start(&(struct put_options){.worker = writer->home,
                                                 .s3 = writer->bucket->s3,
@@ -337,7 +348,7 @@ static void give_up(struct item *item)
     if (item->state == ITEM_SENDING) {
         put_stop(item->put);
     } else {
-        item->state = ITEM_FREE;
+        item_enter(item, ITEM_FREE);
     }
 }
 

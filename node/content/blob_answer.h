@@ -34,7 +34,6 @@ struct blob_answer {
     bool local_only;
     bool is_uncached;           /* What comes from the bucket is not kept. */
     struct blob_resort *resort; /* NULL: none. */
-    void *work;                 /* The fetch in progress. */
 };
 
 /* Set the headers that describe the content. */

@@ -1,7 +1,8 @@
 #ifndef NODE_CONTENT_BLOB_FETCH_H
 #define NODE_CONTENT_BLOB_FETCH_H
 
-/* Serves a blob that this node does not have: streams it from a holder to the client. */
+/* Serves a blob that this node does not have: streams it from a holder to one client. This is for
+ * ranges, and for other requests that cannot share a download (node/download/from_holders.h). */
 
 struct blob_answer;
 

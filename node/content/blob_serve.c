@@ -2,7 +2,7 @@
  *
  *   conditions, ranges -> local copy -> exchange_send_file()
  *                             |
- *                             +-- none, or damaged --> a holder's (node/content/blob_fetch.c)
+ *                             +-- none, or damaged --> a holder's (node/download/from_holders.h)
  *                                                          or the bucket's (node/content/cold.h)
  *
  * The local copy is opened in the pool, and also checked there if it is small, unless it is already
@@ -187,6 +187,8 @@ static void serve_elsewhere(struct blob_answer *answer, enum error error, const 
     } else if (is_for_cache(answer)) {
         answer->worker->content->cold->serve(answer);
         blob_answer_over(answer);
+    } else if (answer->worker->content->serve_from_holders != NULL) {
+        answer->worker->content->serve_from_holders(answer);
     } else {
         blob_fetch_start(answer);
     }

@@ -10,8 +10,10 @@
 
 /* State of this module for the handlers of one worker: worker->content (node/core/worker.h). */
 
+struct blob_answer;
 struct blob_store;
 struct cold;
+struct downloads;
 struct forgets;
 struct last_manifest;
 struct manifest_cache;
@@ -34,6 +36,9 @@ struct content {
     /* Fetches missing content: node/content/repair.h. NULL once it is closed. */
     struct repair *repair;
     struct cold *cold; /* node/content/cold.h; NULL in unit tests. */
+    /* See node/download/from_holders.h. NULL: each client gets its own transfer. */
+    void (*serve_from_holders)(struct blob_answer *answer);
+    struct downloads *from_holders;
     /* The next fields belong to this worker. Only its thread uses them, and they are opened and
      * closed here. */
     struct open_blobs *open_blobs;    /* node/content/open_blobs.h; NULL: readers share nothing. */

@@ -353,7 +353,7 @@ enum error config_check(struct config *config, struct reason *why)
     if (config->workers == 0) {
         unsigned cpus = cpus_available("");
 
-        config->workers = cpus > 2 ? (cpus < 65 ? cpus - 1 : 64) : 1;
+        config->workers = cpus > 2 ? (cpus < 17 ? cpus - 1 : 16) : 1;
     }
     return OK;
 }

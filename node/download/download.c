@@ -172,7 +172,9 @@ static void committed_cb(struct upload *upload, void *data, enum error error,
 
 static bool is_kept(const struct download *download)
 {
-    return download->is_needed || download->downloads->origin->is_kept(download);
+    const struct origin *origin = download->downloads->origin;
+
+    return download->is_needed || (origin->is_kept != NULL && origin->is_kept(download));
 }
 
 static void commit(struct download *download)
@@ -249,7 +251,7 @@ static void resume(struct download *download)
 {
     if (download->is_paused && download->is_sourcing && !is_full(download)) {
         download->is_paused = false;
-        source_resume(&download->source);
+        source_pause(&download->source, false);
     }
 }
 
@@ -324,7 +326,7 @@ static void source_piece(struct source *source, struct bytes piece)
     }
     if (!download->is_paused && is_full(download)) {
         download->is_paused = true;
-        source_pause(source);
+        source_pause(source, true);
     }
     download_next(download);
 }

@@ -33,6 +33,7 @@
 #define GOES_ON_MS  30000u
 #define RESTS_MS    (10u * 60 * 1000)
 #define COMPLETE_MS 60000u
+#define UNKEPT_MS   3000u /* Instead of these, for an origin whose blobs are never stored. */
 /* Limits the memory that slow clients can hold in downloads that pass through. */
 #define PASSING_MAX 256u
 
@@ -62,7 +63,7 @@ static struct download *find(const struct downloads *downloads, const struct fol
     LIST_FOR_EACH (item, &downloads->items) {
         struct download *download = container_of(item, struct download, link);
 
-        if (!download->is_passing && download->state != DOWNLOAD_OVER &&
+        if (!download->is_passing && !download->is_closing && download->state != DOWNLOAD_OVER &&
             download->size == follower->size &&
             digest_equal(&download->digest, &follower->digest) &&
             remote_size(download->repository) == size &&
@@ -182,7 +183,7 @@ static void join_run(struct task *task)
         return;
     }
     if (download == NULL) {
-        download = make(downloads, follower);
+        download = downloads->n_items < downloads->items_max ? make(downloads, follower) : NULL;
     } else {
         download_join(download, follower);
     }
@@ -275,8 +276,10 @@ void follower_leave(struct follower *follower)
 /* is_full: pushes need the space of unused files. */
 static void poll_idle(struct download *download, uint64_t idle_ms, bool is_full)
 {
-    if (download->state == DOWNLOAD_RUNNING && idle_ms >= GOES_ON_MS &&
-        !download_is_worth_its_end(download)) {
+    if (download->downloads->origin->is_kept == NULL && idle_ms >= UNKEPT_MS) {
+        download_end(download);
+    } else if (download->state == DOWNLOAD_RUNNING && idle_ms >= GOES_ON_MS &&
+               !download_is_worth_its_end(download)) {
         download_rest(download);
     } else if ((download->state == DOWNLOAD_RESTING && (is_full || idle_ms >= RESTS_MS)) ||
                (download->state == DOWNLOAD_COMPLETE && (is_full || idle_ms >= COMPLETE_MS))) {
@@ -317,7 +320,7 @@ static void closed(struct periodic *job)
 }
 
 struct downloads *downloads_open(struct worker *home, const struct origin *origin, void *data,
-                                 uint64_t free_min)
+                                 uint64_t free_min, size_t items_max)
 {
     struct downloads *downloads = memory_zero(sizeof *downloads);
 
@@ -325,6 +328,7 @@ struct downloads *downloads_open(struct worker *home, const struct origin *origi
     downloads->origin = origin;
     downloads->data = data;
     downloads->free_min = free_min;
+    downloads->items_max = items_max;
     downloads->opened_ms = clock_monotonic_ms();
     list_init(&downloads->items);
     periodic_init(&downloads->job, &home->loop, tick, closed);

@@ -34,6 +34,7 @@ enum follow_need {
     /* The bytes, from a file if the disk has space and otherwise through memory. */
     FOLLOW_BYTES,
     FOLLOW_PASSING, /* The bytes through memory, if the digest can be verified that way. */
+    FOLLOW_SHARED,  /* The bytes from a file, while it grows. */
     FOLLOW_FILE,    /* A file with the whole blob. */
     FOLLOW_COPY,    /* A stored blob on this node, even if the follower leaves early. */
 };
@@ -91,9 +92,9 @@ void follower_leave(struct follower *follower);
 /* --- life ------------------------------------------------------------------------------------- */
 
 /* data is passed to the origin. free_min is the disk space in bytes that downloads must leave
- * free. */
+ * free. At most items_max downloads exist at a time. */
 struct downloads *downloads_open(struct worker *home, const struct origin *origin, void *data,
-                                 uint64_t free_min);
+                                 uint64_t free_min, size_t items_max);
 /* Stops all downloads. Call this on the home worker. Current and later followers get an error.
  * The loop calls closed_cb after the last call to the origin. */
 void downloads_close(struct downloads *downloads, void (*closed_cb)(void *data), void *data);

@@ -2,8 +2,8 @@
  *                     |                                          |
  *                     +-- failed: an error                       +-- failed: the client is cut
  *
- * Only one step runs at a time, and each ends in follow_next(). Once the content is complete, the
- * rest is sent from the file like any blob (node/http/file.h). */
+ * Only one step runs at a time, and each ends in follow_next(). The bytes are sent from the file
+ * like any blob (node/http/file.h), unless they only pass through memory. */
 
 #include "node/download/follow.h"
 
@@ -21,7 +21,6 @@
 #include "node/http/file.h"
 #include "node/http/response.h"
 
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -32,12 +31,10 @@ struct follow {
     struct exchange *exchange;
     struct worker *worker;
     struct downloads *downloads;
-    enum follow_need need;
+    struct follow_options options;
     char *repository;
-    struct digest digest;
-    uint64_t size, offset, end; /* offset: of the next byte to read. */
-    struct blob_range range;
-    bool is_direct, only_held, has_begun, is_second;
+    uint64_t offset, end; /* offset: of the next byte to read. */
+    bool has_begun, is_second;
     struct follower *follower; /* NULL: none yet. */
     struct growing_file_reader reader;
     struct pool_work work; /* While it runs, the following fields belong to the pool. */
@@ -57,12 +54,15 @@ static void leave(struct follow *follow)
     }
 }
 
-static void follow_over(struct follow *follow)
+static void follow_over(struct follow *follow, enum error error, const struct reason *why)
 {
     struct exchange *exchange = follow->exchange;
 
     leave(follow);
     exchange_set_data(exchange, NULL, NULL);
+    if (follow->options.over != NULL) {
+        follow->options.over(follow->options.data, error, why);
+    }
     free(follow->repository);
     free(follow);
     exchange_release(exchange);
@@ -74,15 +74,18 @@ static void follow_fail(struct follow *follow, enum error error, const struct re
     if (follow->has_begun) {
         LOG_WARN("reading a blob of %s failed after %" PRIu64 " of %" PRIu64
                  " bytes, so the client was disconnected: %s",
-                 follow->repository, follow->offset, follow->size, why->text);
+                 follow->repository, follow->offset, follow->options.size, why->text);
         exchange_abort(follow->exchange);
+    } else if (follow->options.over != NULL) {
+        follow_over(follow, follow->follower->error != OK ? ERROR_BUSY : error, why);
+        return;
     } else if (error == ERROR_BLOB_UNKNOWN ||
-               (follow->is_direct && (error == ERROR_DIGEST || error == ERROR_IO))) {
+               (follow->options.is_direct && (error == ERROR_DIGEST || error == ERROR_IO))) {
         exchange_fail(follow->exchange, error, why);
     } else {
         exchange_fail_later(follow->exchange, retry_s, why);
     }
-    follow_over(follow);
+    follow_over(follow, OK, NULL);
 }
 
 /* --- steps ------------------------------------------------------------------------------------ */
@@ -100,11 +103,12 @@ static void drained_cb(struct exchange *exchange)
 /* False: an error was answered. */
 static bool begin(struct follow *follow)
 {
-    struct blob_answer answer = {
-        .exchange = follow->exchange, .digest = follow->digest, .range = follow->range};
+    struct blob_answer answer = {.exchange = follow->exchange,
+                                 .digest = follow->options.digest,
+                                 .range = follow->options.range};
 
-    answer.record.size = follow->size;
-    if (!exchange_make_room(follow->exchange, READ_SIZE)) {
+    answer.record.size = follow->options.size;
+    if (follow->follower->is_passing && !exchange_make_room(follow->exchange, READ_SIZE)) {
         return false;
     }
     blob_answer_begin(&answer, NULL);
@@ -152,24 +156,26 @@ static void read_more(struct follow *follow, uint64_t readable)
     pool_start(&follow->worker->loop, &follow->work, read_work, read_cb);
 }
 
-/* The content is complete and right. False: no file descriptor is available. */
-static bool send_rest(struct follow *follow)
+static void sent_cb(void *follow)
 {
-    int fd = fcntl(growing_file_fd(follow->follower->growing), F_DUPFD_CLOEXEC, 0);
+    follow_next(follow);
+}
 
-    if (fd < 0) {
-        return false;
-    }
-    exchange_send_file(follow->exchange, fd, follow->offset, follow->end - follow->offset, NULL);
-    follow_over(follow);
-    return true;
+static void send_more(struct follow *follow, uint64_t readable)
+{
+    const struct file_check part = {.data = follow, .release = sent_cb, .is_part = true};
+    uint64_t from = follow->offset;
+
+    follow->offset = readable < follow->end ? readable : follow->end;
+    exchange_send_file(follow->exchange, growing_file_fd(follow->follower->growing), from,
+                       follow->offset - from, &part);
 }
 
 /* The digest was wrong, but the client has received nothing yet: try once more from the start. */
 static bool join_again(struct follow *follow, enum error error)
 {
     if (error != ERROR_DIGEST || follow->has_begun || follow->is_second ||
-        (follow->range.first > 0 && follow->need != FOLLOW_FILE)) {
+        (follow->options.range.first > 0 && follow->options.need != FOLLOW_FILE)) {
         return false;
     }
     follow->is_second = true;
@@ -181,12 +187,12 @@ static bool join_again(struct follow *follow, enum error error)
 static void follow_next(struct follow *follow)
 {
     struct growing_file *growing = follow->follower->growing;
-    uint64_t readable, before = follow->need == FOLLOW_FILE ? follow->size - 1 : 0;
+    uint64_t readable, before = follow->options.need == FOLLOW_FILE ? follow->options.size - 1 : 0;
     struct reason why;
     enum error error = growing_file_poll(growing, &readable, &why);
 
     if (exchange_is_gone(follow->exchange)) {
-        follow_over(follow);
+        follow_over(follow, OK, NULL);
     } else if (error != OK) {
         if (!join_again(follow, error)) {
             follow_fail(follow, error, &why, DOWNLOAD_RETRY_S);
@@ -194,17 +200,19 @@ static void follow_next(struct follow *follow)
     } else if (readable <= before) {
         growing_file_wait(growing, &follow->reader, before, &follow->worker->mailbox, reader_cb);
     } else if (!follow->has_begun && !begin(follow)) {
-        follow_over(follow);
+        follow_over(follow, OK, NULL);
     } else if (follow->offset == follow->end) {
         exchange_end(follow->exchange);
-        follow_over(follow);
+        follow_over(follow, OK, NULL);
     } else if (exchange_queued(follow->exchange) > 0) {
         exchange_on_drained(follow->exchange, drained_cb);
     } else if (readable <= follow->offset) {
         growing_file_wait(growing, &follow->reader, follow->offset, &follow->worker->mailbox,
                           reader_cb);
-    } else if (readable < follow->size || follow->follower->is_passing || !send_rest(follow)) {
+    } else if (follow->follower->is_passing) { /* Its file loses pages that a socket would need. */
         read_more(follow, readable);
+    } else {
+        send_more(follow, readable);
     }
 }
 
@@ -216,7 +224,7 @@ static void joined_cb(struct follower *follower)
 
     follow->follower = follower;
     if (exchange_is_gone(follow->exchange)) {
-        follow_over(follow);
+        follow_over(follow, OK, NULL);
     } else if (follower->error != OK) {
         struct reason why = follower->why;
 
@@ -228,14 +236,14 @@ static void joined_cb(struct follower *follower)
 
 static void join(struct follow *follow)
 {
-    const struct follower_options options = {.repository = bytes_of_string(follow->repository),
-                                             .digest = follow->digest,
-                                             .size = follow->size,
-                                             .offset = follow->need == FOLLOW_FILE ? 0
-                                                                                   : follow->offset,
-                                             .need = follow->need,
-                                             .is_direct = follow->is_direct,
-                                             .only_held = follow->only_held};
+    const struct follower_options options = {
+        .repository = bytes_of_string(follow->repository),
+        .digest = follow->options.digest,
+        .size = follow->options.size,
+        .offset = follow->options.need == FOLLOW_FILE ? 0 : follow->offset,
+        .need = follow->options.need,
+        .is_direct = follow->options.is_direct,
+        .only_held = follow->options.only_held};
 
     follower_join(follow->downloads, follow->worker, &options, follow, joined_cb);
 }
@@ -247,17 +255,12 @@ void follow_start(struct downloads *downloads, struct exchange *exchange,
 
     PRE(options->size > 0 && options->range.first + options->range.length <= options->size);
     follow->downloads = downloads;
-    follow->need = options->need;
+    follow->options = *options;
     follow->exchange = exchange;
     follow->worker = exchange_worker(exchange);
     follow->repository = memory_string(options->repository);
-    follow->digest = options->digest;
-    follow->size = options->size;
-    follow->range = options->range;
     follow->offset = options->range.first;
     follow->end = options->range.first + options->range.length;
-    follow->is_direct = options->is_direct;
-    follow->only_held = options->only_held;
     follow->reader.is_stirred = true; /* The client may disconnect while no data arrives. */
     exchange_hold(exchange);
     exchange_set_data(exchange, follow, NULL);

@@ -22,6 +22,10 @@ struct follow_options {
     /* With FOLLOW_FILE, nothing is sent before the digest of the whole was checked. */
     enum follow_need need;
     bool is_direct, only_held; /* As in struct follower_options (node/download/downloads.h). */
+    /* Called at the end; may be NULL. With an error, nothing was sent, and this must answer.
+     * ERROR_BUSY: no download could begin. */
+    void (*over)(void *data, enum error error, const struct reason *why);
+    void *data;
 };
 
 void follow_start(struct downloads *downloads, struct exchange *exchange,

@@ -147,8 +147,11 @@ void growing_file_wait(struct growing_file *growing, struct growing_file_reader 
     reader->task.run = reader_run;
     uv_mutex_lock(&growing->lock);
     growing->references++;
-    list_append(&growing->waiting, &reader->link);
-    growing_file_wake(growing, false);
+    if (growing->error != OK || growing->readable > offset) {
+        mailbox_post(mailbox, &reader->task);
+    } else {
+        list_append(&growing->waiting, &reader->link);
+    }
     uv_mutex_unlock(&growing->lock);
 }
 

@@ -6,9 +6,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* An origin provides the blobs that no member has. It is either the upstream registries of
- * remotes (node/remotes/origin.c) or the bucket (node/bucket/origin.c). All functions are called
- * on the home worker. */
+/* An origin provides blobs. It is the upstream registries of remotes (node/remotes/origin.c), the
+ * bucket (node/bucket/origin.c), or the blob's holders (node/download/from_holders.c). All
+ * functions are called on the home worker. */
 
 struct catalog_txn;
 struct digest;
@@ -20,7 +20,8 @@ typedef void (*origin_record_cb)(void *data, enum error error, const struct reas
 struct origin {
     /* Names the origin in messages, such as "its registry sent other content". */
     const char *noun;
-    /* The path at which members serve its blobs to each other. The digest follows it. */
+    /* The path at which members serve its blobs to each other. The digest follows it. NULL:
+     * each member asks the origin itself. */
     const char *peer_path;
     /* If true, every member may contact the origin itself. A member does so after another member
      * has refused the request, which is otherwise final, and for content that only passes
@@ -40,7 +41,8 @@ struct origin {
      * may. */
     bool (*may_use_copies)(struct catalog_txn *txn, const struct source *source);
 
-    /* Returns true if this node should store the blob, which is complete and verified. */
+    /* Returns true if this node should store the blob, which is complete and verified. NULL:
+     * downloads last only while they have clients. */
     bool (*is_kept)(const struct download *download);
     /* Records in the log that the blob is stored. It is retried after ERROR_UNAVAILABLE,
      * ERROR_TIMEOUT and ERROR_BUSY. */

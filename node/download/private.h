@@ -24,6 +24,7 @@ struct downloads {
     const struct origin *origin;
     void *data; /* The origin's. */
     uint64_t free_min, opened_ms;
+    size_t items_max;
     struct periodic job; /* Ticks only while there are items. */
     struct list items;
     bool is_closed; /* For followers that leave later. */

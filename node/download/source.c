@@ -3,7 +3,7 @@
  *   holders in the log --> the fetch owner, then its substitutes --> after a recent start: the
  *   others, only for what they hold --> this node, which asks the origin
  *
- * One request runs at a time (is_asking), and the list always ends with this node. The caller owns
+ * One request runs at a time, and the list always ends with this node. The caller owns
  * the source; the event done ends it, exactly once. */
 
 #include "node/download/source.h"
@@ -44,13 +44,15 @@ static void source_next(struct source *source);
 
 static void source_over(struct source *source, enum error error, const struct reason *why)
 {
-    PRE(!source->is_asking);
+    PRE(source->state == SOURCE_CHOOSING || source->state == SOURCE_AT_ORIGIN);
+    source->state = SOURCE_OVER;
     buffer_release(&source->error_body);
     source->events->done(source, error, why);
 }
 
 void source_take(struct source *source, struct bytes piece)
 {
+    PRE(source->state == SOURCE_AT_MEMBER || source->state == SOURCE_AT_ORIGIN);
     PRE(piece.size <= source->size - source->offset);
     if (piece.size > 0) {
         source->offset += piece.size;
@@ -62,15 +64,14 @@ void source_take(struct source *source, struct bytes piece)
 
 void source_end(struct source *source, enum error error, const struct reason *why)
 {
-    PRE(source->is_asking && (error != OK || source->offset == source->size));
-    source->is_asking = false;
+    PRE(source->state == SOURCE_AT_ORIGIN && (error != OK || source->offset == source->size));
     source_over(source, error, why);
 }
 
 static void ask_origin(struct source *source)
 {
     source->is_upstream = true;
-    source->is_asking = true;
+    source->state = SOURCE_AT_ORIGIN;
     source->retry_s = DOWNLOAD_RETRY_S;
     source->downloads->origin->ask(source);
 }
@@ -87,7 +88,7 @@ static void member_piece(struct peer_request *request, struct bytes piece)
     struct source *source = container_of(request, struct source, peer);
     uint64_t left = source->size - source->offset;
 
-    if (source->is_canceled || source->is_moved) {
+    if (source->state != SOURCE_AT_MEMBER) {
         return;
     }
     if (member_is_sending(source)) {
@@ -155,15 +156,16 @@ static void member_done(struct peer_request *request, enum error error, const st
 {
     struct source *source = container_of(request, struct source, peer);
     unsigned status = error == OK ? peer_status(request) : 0;
+    enum source_state state = source->state;
     struct reason refusal;
 
-    source->is_asking = false;
-    if (source->is_canceled) {
+    PRE(state == SOURCE_AT_MEMBER || state == SOURCE_MOVING || state == SOURCE_CANCELING);
+    source->state = SOURCE_CHOOSING;
+    if (state == SOURCE_CANCELING) {
         source_over(source, ERROR_CANCELED, &(struct reason){"canceled"});
     } else if (source->offset == source->size) {
         source_over(source, OK, NULL);
-    } else if (source->is_moved) {
-        source->is_moved = false;
+    } else if (state == SOURCE_MOVING) {
         source_next(source);
     } else if (status == 503 && is_refused_for_all(source, &refusal)) {
         source->retry_s = DOWNLOAD_RETRY_S;
@@ -208,7 +210,7 @@ static void ask_member(struct source *source, uint64_t member)
     }
     buffer_clear(&source->error_body);
     source->begun_at = source->offset;
-    source->is_asking = true;
+    source->state = SOURCE_AT_MEMBER;
     peer_request_init(&source->peer, member, "GET", buffer_string(&target), &events);
     source->peer.idle_ms = MEMBER_IDLE_MS;
     if (source->offset > 0) {
@@ -228,7 +230,7 @@ static void source_next(struct source *source)
 {
     uint64_t member;
 
-    PRE(!source->is_asking && source->next < source->n);
+    PRE(source->state == SOURCE_CHOOSING && source->next < source->n);
     member = source->members[source->next++];
     if (member == peers_self(source->downloads->home->peers)) {
         ask_origin(source);
@@ -311,6 +313,10 @@ void source_start(struct source *source, struct downloads *downloads,
                               .size = blob->size,
                               .offset = blob->offset};
     buffer_init(&source->error_body, ERROR_BODY_MAX);
+    if (downloads->origin->peer_path == NULL) {
+        ask_origin(source);
+        return;
+    }
     if (!is_direct) {
         add_holders(source);
     }
@@ -323,45 +329,32 @@ void source_start(struct source *source, struct downloads *downloads,
 
 void source_go_upstream(struct source *source)
 {
-    if (source->is_upstream || source->is_moved || asks_for_held_only(source)) {
-        return;
-    }
-    source->is_moved = true;
-    source->n = source->next = 0;
-    add_self(source);
-    if (source->is_asking) {
+    if (source->state == SOURCE_AT_MEMBER && !asks_for_held_only(source)) {
+        source->state = SOURCE_MOVING;
+        source->n = source->next = 0;
+        add_self(source);
         peer_cancel(&source->peer);
     }
 }
 
-void source_pause(struct source *source)
+void source_pause(struct source *source, bool is_paused)
 {
-    source->is_paused = true;
-    if (source->is_asking && source->is_upstream) {
-        source->downloads->origin->pause(source, true);
-    } else if (source->is_asking) {
-        peer_pause(&source->peer);
-    }
-}
-
-void source_resume(struct source *source)
-{
-    source->is_paused = false;
-    if (source->is_asking && source->is_upstream) {
-        source->downloads->origin->pause(source, false);
-    } else if (source->is_asking) {
-        peer_resume(&source->peer);
+    source->is_paused = is_paused;
+    if (source->state == SOURCE_AT_ORIGIN) {
+        source->downloads->origin->pause(source, is_paused);
+    } else if (source->state == SOURCE_AT_MEMBER) {
+        (is_paused ? peer_pause : peer_resume)(&source->peer);
     }
 }
 
 void source_cancel(struct source *source)
 {
-    source->is_canceled = true;
-    if (source->is_asking && source->is_upstream) {
+    PRE(source->state != SOURCE_CHOOSING && source->state != SOURCE_OVER);
+    if (source->state == SOURCE_AT_ORIGIN) {
         source->downloads->origin->cancel(source);
-        source->is_asking = false;
         source_over(source, ERROR_CANCELED, &(struct reason){"canceled"});
-    } else if (source->is_asking) {
+    } else {
+        source->state = SOURCE_CANCELING;
         peer_cancel(&source->peer);
     }
 }

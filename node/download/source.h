@@ -27,6 +27,15 @@ struct source_events {
     void (*done)(struct source *source, enum error error, const struct reason *why);
 };
 
+enum source_state {
+    SOURCE_CHOOSING,  /* Between two requests. */
+    SOURCE_AT_MEMBER, /* A member is being asked. */
+    SOURCE_MOVING,    /* That request is being canceled, so that the origin can be asked. */
+    SOURCE_CANCELING, /* That request is being canceled for good. */
+    SOURCE_AT_ORIGIN,
+    SOURCE_OVER,
+};
+
 /* Embedded in its owner, who keeps it until done(). */
 struct source {
     unsigned retry_s; /* Set in done() after an error. */
@@ -44,9 +53,8 @@ struct source {
     uint64_t members[MEMBERS_MAX], begun_at;
     size_t n, next;
     size_t first_held_only; /* Members from here on should only send content that they have. */
-    bool is_asking, is_canceled;
+    enum source_state state;
     bool is_second; /* The member did not answer, and is asked a second time. */
-    bool is_moved;  /* source_go_upstream() canceled the request to a member. */
     struct peer_request peer;
     struct buffer error_body; /* Body of a member's error answer. */
 };
@@ -67,8 +75,7 @@ void source_start(struct source *source, struct downloads *downloads,
  * called before this returns. */
 void source_go_upstream(struct source *source);
 /* Pause and resume the pieces; a few may still arrive after a pause. */
-void source_pause(struct source *source);
-void source_resume(struct source *source);
+void source_pause(struct source *source, bool is_paused);
 /* done() follows, perhaps before this returns. */
 void source_cancel(struct source *source);
 

@@ -20,6 +20,7 @@
 #include "node/http/proxied.h"
 #include "node/http/record.h"
 #include "node/http/response.h"
+#include "node/http/transfers.h"
 
 #include <stdlib.h>
 
@@ -110,6 +111,7 @@ static void begin_exchange(struct connection *c, size_t head_size)
 
     PRE(c->state == CONNECTION_HEAD && c->exchange == NULL);
     c->exchange = exchange;
+    c->active_ms = c->is_used ? c->active_ms : 0;
     c->is_used = true;
     if (http_message_open(&exchange->message, bytes_slice(c->view, 0, head_size),
                           proxied_prefix(exchange), &status, &why) != OK) {
@@ -143,6 +145,9 @@ static bool wait_for_head(struct connection *c, bool has_begun)
  * one, and would not retry. Its time for that starts after the TLS handshake (ready_cb()). */
 static bool is_over(struct connection *c)
 {
+    if (transfers_awaits_request(c)) {
+        return false;
+    }
     if (now_ms(c) >= c->listener->drain_deadline_ms || (c->is_used && c->view.size == 0)) {
         return true;
     }
@@ -215,6 +220,7 @@ static bool finish(struct connection *c)
 
     response_log(exchange);
     exchange_record(exchange, true);
+    transfers_note_answer(c);
     if (exchange->must_close || c->is_cut) {
         drop_exchange(c);
         linger(c, LINGER_MS);
@@ -417,8 +423,9 @@ static void ready_cb(struct stream *stream)
     struct connection *c = stream->data;
 
     /* Load balancers connect in advance. */
-    c->deadline_ms = now_ms(c) +
-                     (c->listener->is_closing ? FIRST_MS : c->listener->options.idle_ms);
+    c->deadline_ms = now_ms(c) + (c->listener->is_closing && !transfers_awaits_request(c)
+                                      ? FIRST_MS
+                                      : c->listener->options.idle_ms);
 }
 
 static void received_cb(struct stream *stream, struct bytes bytes)
@@ -505,6 +512,7 @@ void connection_open(struct http_listener *listener, bool is_admin)
 
     c->listener = listener;
     c->is_admin = is_admin;
+    c->active_ms = now_ms(c);
     c->stream.data = c;
     list_init(&c->link);
     list_init(&c->ready);
@@ -587,5 +595,7 @@ void connection_sweep(struct connection *connection, uint64_t now)
     connection->flushed = flushed;
     if (connection->deadline_ms != 0 && now >= connection->deadline_ms) {
         deadline_passed(connection);
+    } else if (connection->listener->is_closing && connection->is_used) {
+        connection_kick(connection); /* Its next request may no longer be awaited. */
     }
 }

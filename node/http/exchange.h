@@ -102,7 +102,7 @@ void exchange_resume_body(struct exchange *exchange);
  * the connection before the last byte of the response, and logs the reason. */
 struct file_check {
     void *data;
-    size_t chunk_size; /* A power of two, at least 4 KiB. */
+    size_t chunk_size; /* A power of two, at least 4 KiB, unless run is NULL. */
     /* Called in libuv's pool: read and check a range of 1 to 4 MiB that begins and ends at
      * multiples of chunk_size. The last range may exceed the end of the file and of the requested
      * range: clamp it to the file. No byte of a range is sent before run() returned OK for all of
@@ -120,6 +120,7 @@ struct file_check {
      * separate two ranges and sets the next range of the file, or returns false if there is
      * none. If this is NULL, there is only one range. */
     bool (*next)(void *data, struct exchange *exchange, uint64_t *offset, uint64_t *length);
+    bool is_part; /* The body goes on after the range: release() sends more, or ends it. */
 };
 
 /* --- life ------------------------------------------------------------------------------------- */

@@ -17,6 +17,7 @@
  * compared with a turn of the loop without them. */
 #define TURN_SHARED (128u * 1024)
 #define SHARED_MS   2000
+#define FILES_FEW   16u
 
 /* A hash, at least 1. If clients share one by chance, they only have fewer turns. */
 static unsigned class_of(const struct exchange *exchange)
@@ -126,9 +127,14 @@ struct exchange *fair_next(struct worker *worker)
     return exchange;
 }
 
-bool fair_is_shared(const struct worker *worker)
+static bool fair_is_shared(const struct worker *worker)
 {
     return worker->shared_ms != 0 && uv_now(&worker->loop) - worker->shared_ms < SHARED_MS;
+}
+
+bool fair_takes_turns(const struct worker *worker)
+{
+    return worker->n_sending > FILES_FEW || fair_is_shared(worker);
 }
 
 size_t fair_part(const struct exchange *exchange, size_t size)

@@ -20,9 +20,9 @@ bool fair_refuses(struct exchange *exchange);
 /* A file is being sent to the client, until fair_sending_end(). */
 void fair_sending_begin(struct exchange *exchange);
 void fair_sending_end(struct exchange *exchange);
-/* Are several clients active? A client that is alone needs no turns, which would cost its downloads
- * a third of their speed. */
-bool fair_is_shared(const struct worker *worker);
+/* Are several clients active, or many files being sent? A rollout may have one address and login.
+ * A client that is alone needs no turns, which would cost its downloads a third of their speed. */
+bool fair_takes_turns(const struct worker *worker);
 /* The file can continue: let it wait for its turn. Does nothing if it waits already. */
 void fair_wait(struct exchange *exchange);
 /* The exchange whose file has the next turn; it no longer waits. NULL: no file waits. */

@@ -86,10 +86,8 @@ static void file_over(struct file_send *send)
 {
     struct exchange *exchange = send->exchange;
 
-    if (send->check.release != NULL) {
-        send->check.release(send->check.data);
-    } else {
-        file_close_in_pool(&exchange->worker->loop, send->fd);
+    if (!send->check.is_part) {
+        exchange_end(exchange);
     }
     fair_sending_end(exchange);
     if (send->is_wide) {
@@ -99,6 +97,11 @@ static void file_over(struct file_send *send)
         }
     }
     exchange->file = NULL;
+    if (send->check.release != NULL) {
+        send->check.release(send->check.data);
+    } else {
+        file_close_in_pool(&exchange->worker->loop, send->fd);
+    }
     free(send);
     exchange_release(exchange);
 }
@@ -322,7 +325,6 @@ static void file_next(struct file_send *send)
         file_send_some(send);
     }
     if (file_is_done(send) && !send->waits && !send->is_working && !file_goes_on(send)) {
-        exchange_end(send->exchange);
         file_over(send);
     }
 }
@@ -333,7 +335,8 @@ void exchange_send_file(struct exchange *exchange, int fd, uint64_t offset, uint
     struct file_send *send = memory_zero(sizeof *send);
 
     PRE(fd >= 0 && (exchange_is_gone(exchange) || exchange->is_started));
-    PRE(exchange->file == NULL && (check == NULL || check->chunk_size >= 4096));
+    PRE(exchange->file == NULL &&
+        (check == NULL || check->run == NULL || check->chunk_size >= 4096));
     send->exchange = exchange;
     send->fd = fd;
     send->offset = send->ready = offset;

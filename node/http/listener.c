@@ -25,8 +25,8 @@
 
 /* One port of one worker. A closing listener refuses new connections, but still accepts those that
  * clients have begun to open: a client tries another node after a refusal, but not after a reset.
- * It closes idle connections at once, unused ones if no request arrives soon, and the others when
- * their exchange is done or at the deadline. Transfers have their own deadline
+ * It closes idle connections, unless a stop waits for them, unused ones if no request arrives soon,
+ * and the others when their exchange is done or at the deadline. Transfers have their own deadline
  * (node/http/transfers.h). */
 
 #define CONNECTIONS_MAX 10000
@@ -38,7 +38,7 @@
 #define SWEEP_MS_MIN    20
 #define SWEEP_MS_MAX    1000
 #define TELL_MS         10000
-#define BACKLOG         1024
+#define BACKLOG         8192
 #define LOOK_MAX        256 /* Connections to examine for one newcomer. */
 /* Bytes of answers that clients have not received yet. */
 #define ANSWERS_MAX (256u * 1024 * 1024)
@@ -134,7 +134,7 @@ bool connection_has_turn(struct connection *connection)
     struct exchange *exchange = connection->exchange;
 
     if (exchange->file == NULL || exchange->is_internal || connection->has_turn ||
-        !fair_is_shared(exchange->worker)) {
+        !fair_takes_turns(exchange->worker)) {
         connection->has_turn = false;
         return true;
     }

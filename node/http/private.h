@@ -76,6 +76,7 @@ struct http_listener {
     bool is_closing;
     uint64_t drain_deadline_ms;            /* For requests other than transfers. */
     uint64_t wait_begun_ms, wait_until_ms; /* See transfers_await(); 0: no stop has begun. */
+    bool awaits_requests;                  /* See transfers_awaits_request(). */
     unsigned open_handles;
     void (*closed_cb)(void *data);
     void *closed_data;
@@ -115,6 +116,8 @@ struct connection {
     unsigned slow_sweeps;       /* Consecutive sweeps with almost no progress. */
     /* When it last made progress, and the value of moved then (node/http/transfers.h). */
     uint64_t progress_ms, progress_moved;
+    uint64_t
+        active_ms;    /* When it was opened, or last had a request of a push or pull (uv_now()). */
     struct host peer; /* The stream's address, as node/http/network.c has read it. */
     bool has_peer;
     struct known_login login;

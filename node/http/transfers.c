@@ -18,6 +18,7 @@
 /* After the last byte of an upload, its node may have to sync a large blob or send it to another
  * node. The connection is silent meanwhile. */
 #define STORING_MS 60000u
+#define PAUSE_MS   15000u /* A client that is silent for longer has finished. */
 
 static bool is_upload(const struct exchange *exchange)
 {
@@ -89,8 +90,9 @@ static void describe(const struct connection *connection, char *text, size_t siz
     }
 }
 
-void transfers_await(struct http_listener *listener, uint64_t limit_ms)
+void transfers_await(struct http_listener *listener, uint64_t limit_ms, bool is_alone)
 {
+    listener->awaits_requests = !is_alone && !listener->options.is_internal;
     listener->wait_begun_ms = clock_monotonic_ms();
     listener->wait_until_ms = listener->wait_begun_ms + limit_ms;
 }
@@ -106,6 +108,7 @@ void transfers_count(struct http_listener *listener, struct transfers *out)
         const struct connection *connection = container_of(item, struct connection, link);
         const struct exchange *exchange = connection->exchange;
 
+        out->has_early |= transfers_awaits_request(connection);
         if (!has_transfer(connection) || !is_making_progress(connection, now_ms)) {
             continue;
         }
@@ -118,6 +121,26 @@ void transfers_count(struct http_listener *listener, struct transfers *out)
         if (out->example[0] == '\0') {
             describe(connection, out->example, sizeof out->example);
         }
+    }
+}
+
+bool transfers_awaits_request(const struct connection *connection)
+{
+    const struct http_listener *listener = connection->listener;
+    uint64_t now_ms = uv_now(listener->loop);
+
+    return listener->awaits_requests && connection->state == CONNECTION_HEAD &&
+           connection->active_ms != 0 && now_ms < connection->active_ms + PAUSE_MS &&
+           now_ms < listener->drain_deadline_ms;
+}
+
+void transfers_note_answer(struct connection *connection)
+{
+    const struct route *route = connection->exchange->match.route;
+
+    if (route != NULL &&
+        (strncmp(route->pattern, "/v2", 3) == 0 || strcmp(route->pattern, "/token") == 0)) {
+        connection->active_ms = uv_now(connection->listener->loop);
     }
 }
 

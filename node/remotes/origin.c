@@ -26,7 +26,8 @@
 #include <stdlib.h>
 
 /* How long the member that sent a blob may take to report its copy to the log. */
-#define TOLD_MS 10000u
+#define TOLD_MS   10000u
+#define SMALL_MAX ((uint64_t)256 * 1024)
 
 /* A source's request to the upstream. */
 struct blob_request {
@@ -121,8 +122,11 @@ static void ask_upstream(struct source *source)
     struct worker *home = source->downloads->home;
     char *name = bytes_to_string(remote_upstream_name(bytes_of_string(source->repository)));
     char digest[DIGEST_TEXT_MAX];
-    const struct upstream_ask ask = {
-        .kind = UPSTREAM_BLOB, .repository = name, .reference = digest, .offset = source->offset};
+    const struct upstream_ask ask = {.kind = UPSTREAM_BLOB,
+                                     .repository = name,
+                                     .reference = digest,
+                                     .offset = source->offset,
+                                     .is_small = source->size <= SMALL_MAX};
     struct known_remote remote;
     struct catalog_txn txn;
     struct reason why;

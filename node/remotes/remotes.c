@@ -54,7 +54,8 @@ struct remotes *remotes_open(const struct remotes_options *options)
     remotes->home = options->home;
     remotes->free_min = options->free_min;
     remotes->lookups = lookups_open(remotes);
-    remotes->downloads = downloads_open(remotes->home, &remotes_origin, remotes, options->free_min);
+    remotes->downloads =
+        downloads_open(remotes->home, &remotes_origin, remotes, options->free_min, SIZE_MAX);
     remotes->records = records_open(remotes);
     remotes->evictor = evictor_open(remotes, options->evict_interval_ms);
     remotes->uses = uses_open(remotes, options->uses_interval_ms);

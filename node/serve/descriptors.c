@@ -6,8 +6,9 @@
 #include <sys/resource.h>
 
 #define LIMIT_WANTED    65536
-#define LIMIT_LOW       1024
-#define OWN_FILES       256   /* For log, catalog, staging, connections to peers. */
+#define OWN_FILES       256 /* For log, catalog, staging, connections to peers. */
+#define WORKER_FILES    13  /* For the loop and the listeners of each worker. */
+#define DOWNLOADS_MAX   256
 #define CONNECTIONS_MAX 10000 /* Per port, since each also needs memory. */
 #define CONNECTIONS_MIN 8
 
@@ -27,10 +28,10 @@ void descriptors_raise(void)
             LOG_WARN("the open file limit could not be raised: use ulimit -n");
         }
     }
-    if (limit_now(&limit) < LIMIT_LOW) {
-        LOG_WARN("the open file limit is %llu, so this node accepts only a few connections: raise "
-                 "the limit (ulimit -n, or LimitNOFILE= of the service) to %d or more",
-                 (unsigned long long)limit.rlim_cur, LIMIT_LOW);
+    if (limit_now(&limit) < DESCRIPTORS_ADVISED) {
+        LOG_WARN("the open file limit is %llu, so pulls may fail in a large rollout: raise "
+                 "the limit (ulimit -n, or LimitNOFILE= of the service) to %d",
+                 (unsigned long long)limit.rlim_cur, LIMIT_WANTED);
     }
 }
 
@@ -41,13 +42,15 @@ static size_t within_bounds(size_t value)
                                      : value;
 }
 
-/* Shares, in 1/32. Most clients of a full port are waiting, or read a blob that others read, too,
- * so only few of them need a second file: these have their own limit. */
-enum { PART_CLIENTS = 17, PART_PEERS = 3, PART_BLOBS = 4, PART_UPLOADS = 3, PART_REQUESTS = 5 };
+/* Shares, in 1/32; the last one is for downloads. Most clients of a full port are waiting, or read
+ * a blob that others read, too, so only few of them need a second file: these have their own limit.
+ */
+enum { PART_CLIENTS = 17, PART_PEERS = 3, PART_BLOBS = 4, PART_UPLOADS = 3, PART_REQUESTS = 4 };
 
 struct connection_limits connection_limits_of(size_t limit, unsigned n_workers)
 {
-    size_t part = limit > OWN_FILES ? (limit - OWN_FILES) / 32 : 0;
+    size_t own = OWN_FILES + (size_t)n_workers * WORKER_FILES;
+    size_t part = limit > own ? (limit - own) / 32 : 0;
 
     PRE(n_workers > 0);
     return (struct connection_limits){
@@ -56,6 +59,7 @@ struct connection_limits connection_limits_of(size_t limit, unsigned n_workers)
         .blobs = within_bounds(part * PART_BLOBS / n_workers),
         .requests = within_bounds(part * PART_REQUESTS / n_workers),
         .uploads = within_bounds(part * PART_UPLOADS),
+        .downloads = part / 2 < DOWNLOADS_MAX ? part / 2 : DOWNLOADS_MAX,
     };
 }
 

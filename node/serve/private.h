@@ -75,7 +75,8 @@ struct node {
     struct bucket *bucket;       /* node/bucket/bucket.h */
     struct site_link *site_link; /* node/core/control/site_link.h */
     struct cold *cold;           /* node/bucket/cold.h */
-    struct fence_sender *fence;  /* node/cluster/fence_sender.h */
+    struct downloads *from_holders;
+    struct fence_sender *fence; /* node/cluster/fence_sender.h */
     struct upkeep upkeep;
     struct traffic *traffic; /* node/core/traffic/traffic.h */
     struct log_time log_time;

@@ -150,7 +150,7 @@ void worker_begin_wait(struct worker *worker, bool keeps_clients)
     allow_requests(worker, TRANSFER_STALL_MS);
     for (size_t i = 0; i < sizeof ports / sizeof ports[0]; i++) {
         if (ports[i] != NULL) {
-            transfers_await(ports[i], worker->drain_ms);
+            transfers_await(ports[i], worker->drain_ms, keeps_clients);
         }
     }
     if (!keeps_clients) {

@@ -45,6 +45,8 @@
 #include "node/core/peers/peers.h"
 #include "node/core/traffic/traffic.h"
 #include "node/core/worker.h"
+#include "node/download/downloads.h"
+#include "node/download/from_holders.h"
 #include "node/events/sender.h"
 #include "node/http/exchange.h"
 #include "node/http/listener.h"
@@ -164,12 +166,16 @@ static void open_tasks(struct node *node)
     node->verifier = stage_verifier_open(&node->workers[0]);
     node->bucket = bucket_open(&node->workers[0]);
     node->cold = cold_open(&node->workers[0]);
+    node->from_holders = downloads_open(&node->workers[0], &holders_origin, NULL, options.free_min,
+                                        connection_limits_now(node->n_workers).downloads);
     node->fence = fence_sender_open(&node->workers[0]);
     node->site_link = site_link_open(&node->workers[0], node->config->data_dir);
     for (i = 0; i < node->n_workers; i++) {
         node->workers[i].site_link = node->site_link;
         node->contents[i].repair = node->repair;
         node->contents[i].cold = node->cold;
+        node->contents[i].from_holders = node->from_holders;
+        node->contents[i].serve_from_holders = from_holders_serve;
         node->workers[i].bucket = node->bucket;
         node->workers[i].upkeep = &node->upkeep;
         node->workers[i].log_time = &node->log_time;
@@ -330,6 +336,7 @@ static void forget_repair(struct content *first, void (*closed_cb)(void *data), 
     X(readiness_close, upkeep.readiness)                                                           \
     X(site_link_close, site_link)                                                                  \
     X(remotes_close, remotes)                                                                      \
+    X(downloads_close, from_holders)                                                               \
     X(cold_close, cold)                                                                            \
     X(bucket_close, bucket)                                                                        \
     X(event_sender_close, upkeep.sender)                                                           \
@@ -421,6 +428,7 @@ void node_workers_close(struct node *node)
     if (node->upkeep.reporter != NULL) {
         reporter_release(node->upkeep.reporter);
     }
+    downloads_release(node->from_holders);
     stage_survey_release(node->upkeep.survey);
     readiness_release(node->upkeep.readiness);
     site_link_release(node->site_link);

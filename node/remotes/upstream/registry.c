@@ -292,22 +292,21 @@ void registry_unlimited(struct registry *registry, enum upstream_kind kind)
 
 /* --- places and bytes ------------------------------------------------------------------------- */
 
-bool registry_enter(struct registry *registry, bool is_blob)
+bool registry_enter(struct registry *registry, enum registry_class which)
 {
-    if (registry->n_running >= REGISTRY_CONNECTIONS ||
-        (is_blob && registry->n_blobs >= REGISTRY_BLOBS)) {
+    if (registry->n_of_class[which] == REGISTRY_CONNECTIONS(which)) {
         return false;
     }
     registry->n_running++;
-    registry->n_blobs += is_blob;
+    registry->n_of_class[which]++;
     return true;
 }
 
-void registry_leave(struct registry *registry, bool is_blob)
+void registry_leave(struct registry *registry, enum registry_class which)
 {
-    CHECK(registry->n_running > 0);
+    CHECK(registry->n_of_class[which] > 0);
     registry->n_running--;
-    registry->n_blobs -= is_blob;
+    registry->n_of_class[which]--;
     if (registry->n_running == 0) { /* Nothing waits for an answer. */
         registry->asked_ms = 0;
     }

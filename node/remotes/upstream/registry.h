@@ -18,11 +18,11 @@ struct hop_events;
 struct preset;
 struct secret_program;
 
-#define REGISTRY_CONNECTIONS 8u
-/* Blobs take long, so they may use only this many of the connections. Requests about tags then
- * always find a free one. */
-#define REGISTRY_BLOBS    6u
-#define REGISTRY_FAILURES 5u /* Consecutive failures before a pause. */
+/* Each class of requests has its own connections, so that quick ones never wait for long ones. */
+enum registry_class { REGISTRY_DOCUMENTS, REGISTRY_SMALL_BLOBS, REGISTRY_BLOBS, REGISTRY_CLASSES };
+
+#define REGISTRY_CONNECTIONS(which) ((which) == REGISTRY_BLOBS ? 64u : 8u)
+#define REGISTRY_FAILURES           5u /* Consecutive failures before a pause. */
 /* Requests wait for the end of a pause after 429 that is at most this long. */
 #define REGISTRY_SHORT_MS 3000u
 /* An additional kind of request, with its own limits. */
@@ -52,7 +52,7 @@ struct registry {
     uint64_t pulls_left, pulls_most; /* The upstream's limit; pulls_most 0: unknown. */
     /* Running and waiting requests. */
     struct list waiting; /* Transfers by their link turn, in the order of their turns. */
-    unsigned n_running, n_blobs;
+    unsigned n_running, n_of_class[REGISTRY_CLASSES];
     uint64_t paid_us; /* When the bytes received so far would have arrived at the remote's rate. */
     /* Logins: login.c. */
     struct challenge challenge; /* The last challenge. */
@@ -103,8 +103,8 @@ uint64_t registry_limited(struct registry *registry, enum upstream_kind kind, ui
 void registry_unlimited(struct registry *registry, enum upstream_kind kind);
 
 /* Reserve a connection for a request. False: all are in use. */
-bool registry_enter(struct registry *registry, bool is_blob);
-void registry_leave(struct registry *registry, bool is_blob);
+bool registry_enter(struct registry *registry, enum registry_class which);
+void registry_leave(struct registry *registry, enum registry_class which);
 /* Count bytes against the remote's rate. True: pause until registry_has_rate(). */
 bool registry_pay(struct registry *registry, size_t size);
 bool registry_has_rate(const struct registry *registry);

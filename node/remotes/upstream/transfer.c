@@ -39,6 +39,13 @@ static bool is_blob(const struct upstream_transfer *transfer)
     return transfer->kind == UPSTREAM_BLOB;
 }
 
+static enum registry_class class_of(const struct upstream_transfer *transfer)
+{
+    return !is_blob(transfer)   ? REGISTRY_DOCUMENTS
+           : transfer->is_small ? REGISTRY_SMALL_BLOBS
+                                : REGISTRY_BLOBS;
+}
+
 bool transfer_is_head(const struct upstream_transfer *transfer)
 {
     return transfer->kind == UPSTREAM_TAG && !transfer->is_get && transfer->proof == PROOF_NONE;
@@ -160,7 +167,7 @@ void transfer_drop(struct upstream_transfer *transfer)
         hop_drop(transfer->hop);
     }
     if (transfer->has_place) {
-        registry_leave(transfer->registry, is_blob(transfer));
+        registry_leave(transfer->registry, class_of(transfer));
         upstream_kick(transfer->upstream);
     }
     transfer->request->transfer = NULL;
@@ -461,7 +468,7 @@ static void begin(struct upstream_transfer *transfer)
         transfer_end(transfer, error, retry_ms, &why);
     } else if (transfer->upstream->command != NULL) {
         transfer->step = TRANSFER_READY;
-    } else if (registry_enter(registry, is_blob(transfer))) {
+    } else if (registry_enter(registry, class_of(transfer))) {
         transfer->has_place = true;
         transfer->step = TRANSFER_READY;
     } else {
@@ -485,7 +492,7 @@ static void take_turns(struct registry *registry)
         if (error != OK) {
             list_remove(&transfer->turn);
             transfer_end(transfer, error, retry_ms, &why);
-        } else if (registry_enter(registry, is_blob(transfer))) {
+        } else if (registry_enter(registry, class_of(transfer))) {
             list_remove(&transfer->turn);
             transfer->has_place = true;
             transfer_go_on(transfer);
@@ -551,7 +558,8 @@ static void queue_tick(struct upstream_transfer *transfer, uint64_t now)
     if (now - transfer->started_ms > most) {
         list_remove(&transfer->turn);
         (void)fail(&why, ERROR_BUSY, "all %u connections to %s were busy for %" PRIu64 " s",
-                   REGISTRY_CONNECTIONS, registry_who(transfer->registry), most / 1000);
+                   REGISTRY_CONNECTIONS(class_of(transfer)), registry_who(transfer->registry),
+                   most / 1000);
         transfer_end(transfer, ERROR_BUSY, QUEUE_RETRY_MS, &why);
     }
 }

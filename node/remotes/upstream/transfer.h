@@ -52,7 +52,7 @@ struct upstream_transfer {
     struct log_origin origin;
     enum upstream_kind kind;
     enum transfer_step step;
-    bool is_background, has_place;
+    bool is_background, is_small, has_place;
     char *repository; /* With the remote's prefix; or one of the LOGIN_ names. */
     char *reference;  /* "" for UPSTREAM_TAGS and UPSTREAM_REPOSITORIES. */
     char *start;      /* The URL at which it starts; NULL: that of its kind. */

@@ -133,6 +133,7 @@ struct upstream_transfer *upstream_begin(struct registry *registry,
     transfer->origin = log_origin();
     transfer->kind = ask->kind;
     transfer->is_background = ask->is_background;
+    transfer->is_small = ask->is_small;
     transfer->repository = memory_string(ask->repository);
     transfer->reference = memory_string(ask->reference != NULL ? ask->reference : "");
     transfer->position = ask->offset;

@@ -57,6 +57,7 @@ struct upstream_ask {
     const char *reference;
     uint64_t offset;    /* For a blob: the first byte to get. */
     uint64_t length;    /* For a blob: the number of bytes; 0: to its end. */
+    bool is_small;      /* For a blob: it does not wait for large ones. */
     bool is_background; /* No client is waiting: requests with a waiting client go first. */
 };
 

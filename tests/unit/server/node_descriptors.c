@@ -15,12 +15,13 @@ static void test_descriptors__leave_room_for_the_log(void **state)
         for (n = 1; n <= 8; n++) {
             const struct connection_limits each = connection_limits_of(limits[i], n);
 
-            assert_true((each.clients + each.peers + each.blobs + each.requests) * n +
-                            each.uploads + 256 <=
+            assert_true((each.clients + each.peers + each.blobs + each.requests + 13) * n +
+                            each.uploads + 2 * each.downloads + 256 <=
                         limits[i]);
             assert_true(each.clients >= each.peers && each.peers >= 8);
         }
     }
+    assert_true(2 * connection_limits_of(DESCRIPTORS_ADVISED, 1).clients >= (size_t)3 * 5000);
     assert_int_equal(connection_limits_of(64, 1).clients, 8);
     assert_int_equal(connection_limits_of(20000, 1).clients, 10000); /* I-19. */
 }
