@@ -124,7 +124,7 @@ spec:
           readinessProbe:
             httpGet: {path: "/readyz?safe=true", port: registry}
             periodSeconds: 2
-            timeoutSeconds: 2
+            timeoutSeconds: 10 # A rollout delays all pods at once.
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

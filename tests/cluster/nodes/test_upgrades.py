@@ -25,7 +25,7 @@ DATA = {"Content-Type": "application/octet-stream"}
 # As in docs/install/load-balancers.md.
 BALANCER = """defaults
   mode http
-  timeout connect 2s
+  timeout connect 10s
   timeout client 15m
   timeout server 15m
   option redispatch
@@ -33,6 +33,7 @@ BALANCER = """defaults
 listen caisson
   bind 127.0.0.1:{port}
   balance roundrobin
+  http-reuse always
   option httpchk GET /readyz
   default-server check inter 1s fall 2 rise 1
 """

@@ -1,5 +1,6 @@
 """The five real proxies of docs/install/load-balancers.md, each with the configuration that the page shows, in front
 of three nodes with TLS. Only addresses and folders are replaced."""
+import concurrent.futures
 import contextlib
 import json
 import random
@@ -65,6 +66,22 @@ def test_clients_work_through_the_proxy(nodes, name):
                 assert [nodes.through(port, "/v2/").status for _ in range(12)] == [200] * 12, number
             finally:
                 nodes.serve(node)
+
+
+@pytest.mark.parametrize("name", NAMES)
+def test_requests_wait_while_all_nodes_are_too_busy_for_their_checks(nodes, name):
+    with proxy(name, nodes) as running, concurrent.futures.ThreadPoolExecutor(24) as pool:
+        wait_until(lambda: nodes.through(running.port, "/v2/").status == 200, 20, "a node answers")
+        answers = []
+        with contextlib.ExitStack() as stack:
+            for node in (1, 2, 3):
+                nodes.signal(node, signal.SIGSTOP)
+                stack.callback(nodes.signal, node, signal.SIGCONT)
+            for _ in range(14):
+                answers.append(pool.submit(nodes.through, running.port, "/healthz"))
+                caisson.let_pass(1)
+        assert [answer.result().status for answer in answers] == [200] * 14
+    wait_until(nodes.is_whole, 30, "the nodes have recovered")
 
 
 def assert_refused(nodes, running):

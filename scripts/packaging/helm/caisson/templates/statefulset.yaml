@@ -120,7 +120,7 @@ spec:
           readinessProbe:
             httpGet: {path: "/readyz?safe=true", port: registry, scheme: {{ $scheme }}}
             periodSeconds: 2
-            timeoutSeconds: 2
+            timeoutSeconds: 10 # A rollout delays all pods at once.
           volumeMounts:
             {{- include "caisson.nodeMounts" . | nindent 12 }}
       volumes:
