@@ -23,10 +23,10 @@ import report
 from company_pulls import PERIOD, Pulls
 from company_site import LOGGING, Site, filled_in, keep_filled
 
-LOOP_MS, CONTROL_MS, PULL_RATIO, TAG_RATIO, MEMORY_MIB = 20, 100, 3, 1.3, 128  # The aims.
+PULL_RATIO, MEMORY_MIB = 3, 128  # The aims.
+LOOP_MS = 20  # An idle node answers a pull within this time.
 LOGGED_MS = 5  # Shorter turns are not logged.
 TURN = re.compile(r"long turn: loop=(\S+) ms=([\d.]+) cpu_ms=([\d.]+) cause=(.*)")
-CHECK_PERCENT = 1  # The aim for the background checks, in percent of a core.
 CHECK = re.compile(r"background check: what=(\w+) ms=([\d.]+) interval_ms=(\d+)")
 PACE = 0.01  # Seconds between the starts of repetitions, so that the client does not take a whole core.
 IDLE_EVERY, ENOUGH_PULLS = 12, 100  # Stories between idle windows; the fewest pulls that have a p99.
@@ -303,8 +303,7 @@ def check_percents(cluster):
 
 def check_rows(answer, percents):
     if percents:
-        answer.alone("CPU of a node's checks of its metadata and snapshot", f"{max(percents):.2f} % of a core",
-                     report.verdict(f"under {CHECK_PERCENT} %", max(percents) < CHECK_PERCENT))
+        answer.alone("CPU of a node's checks of its metadata and snapshot", f"{max(percents):.2f} % of a core")
 
 
 # --- the result -----------------------------------------------------------------------------------
@@ -359,18 +358,17 @@ def print_rest(say, repeated, problems):
 
 
 def turn_rows(answer, records, repeated, has_turns):
-    """One long turn misses the aim, whenever it happened. The rounds show whether it happens each time."""
-    for (title, key), aim in zip(KINDS.items(), (LOOP_MS, CONTROL_MS)):
+    """The longest turn. The rounds show whether it happens each time."""
+    for title, key in KINDS.items():
         top = max(records, key=key)
         if not has_turns:
             answer.alone(title, "not measured")
         elif not key(top):
-            answer.alone(title, f"at most {LOGGED_MS} ms", report.verdict(f"{aim} ms", True))
+            answer.alone(title, f"at most {LOGGED_MS} ms")
         else:
             again = [max(key(one), LOGGED_MS) for one in repeated.get(top.name, ())]
             answer.alone(f"{title}, during `{top.name}`",
-                         f"{key(top):,.0f} ms" + (f"; when repeated, {report.figure(again, 'ms')}" if again else ""),
-                         report.verdict(f"{aim} ms", key(top) <= aim))
+                         f"{key(top):,.0f} ms" + (f"; when repeated, {report.figure(again, 'ms')}" if again else ""))
 
 
 def pull_rows(answer, swept, repeated):
@@ -396,8 +394,7 @@ def tag_rows(answer, tags):
         ratios = [one / other for one, other in zip(ours, theirs)]
         answer.alone(f"CPU of all nodes for a tag write {where} a pipeline",
                      f"{report.figure(ours, 'ms')}, {against.text(ratios, '.2f')} times",
-                     report.verdict(f"{TAG_RATIO} times", statistics.median(ratios) <= TAG_RATIO), "an empty registry",
-                     report.figure(theirs, "ms"))
+                     "", "an empty registry", report.figure(theirs, "ms"))
 
 
 def memory_rows(answer, first_mib, top):

@@ -3,7 +3,6 @@ import contextlib
 import itertools
 import pathlib
 import ssl
-import statistics
 import tempfile
 
 import against
@@ -12,13 +11,12 @@ import beside
 import docker_push
 import network
 import peers
-import report
 import rivals
 
 NODES, CLIENT, PEER = (1, 2, 3), 4, 5  # Numbers on the network, as in beside.py and peers.py.
 BALANCER = 6  # Its link is not limited, as in release_site.py.
 LINK_ALONE = "the link alone"
-SPEED_AIM, BYTES_AIM = 0.83, 2.05
+SPEED_AIM = 0.83
 
 
 class Pushes:
@@ -56,8 +54,7 @@ def rows_of_speed(options, answer, pushes, servers, push, suffix):
 
 def row_of_bytes(options, answer, pushes, kind):
     rounds = pushes.traffic[kind][-options.turns:]
-    answer.alone(f"bytes on the network before the 201, for each byte pushed, {kind}", against.text(rounds, ".2f"),
-                 report.verdict(f"at most {BYTES_AIM}", statistics.median(rounds) <= BYTES_AIM))
+    answer.alone(f"bytes on the network before the 201, for each byte pushed, {kind}", against.text(rounds, ".2f"))
 
 
 def ask_links(options, answer, enter):

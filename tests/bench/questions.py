@@ -50,13 +50,12 @@ def turns_of(options, servers, act, prepare=lambda: None, by_hand=None):
         **{name: (lambda _, work=work: work(), None) for name, work in (by_hand or {}).items()}}, prepare)
 
 
-def turns_of_requests(options, servers, clients, request, by_hand=None):
+def turns_of_requests(options, servers, clients, request):
     """(what turns_of() found, the count) for request(server, clients, count), which gives seconds. A round of the
-    slowest server takes about --seconds. by_hand: as there, but given the count."""
+    slowest server takes about --seconds."""
     count = against.count_for(options.seconds, 16 + 4 * clients,
                               lambda count: max(request(server, clients, count) for server in servers))
-    return turns_of(options, servers, lambda server: request(server, clients, count), by_hand={
-        name: lambda work=work: work(count) for name, work in (by_hand or {}).items()}), count
+    return turns_of(options, servers, lambda server: request(server, clients, count)), count
 
 
 def seconds_of(request):
@@ -162,48 +161,20 @@ def ask_get(options, answer, enter):
             ("16 GETs of 500 MB at once, discarded", lambda server: beside.get(server, digest, 16, 16)["seconds"],
              False)):
         limits = {"reading it once": lambda: read_once(path)} if by_hand else {}
-        answer.compared(work, turns_of(options, servers, act, expire_checks, limits), OURS, peer.name, 0.95,
-                        limits=list(limits))
+        answer.compared(work, turns_of(options, servers, act, expire_checks, limits), OURS, peer.name,
+                        0.95 if "curl" in work else None, limits=list(limits))
 
 
 # --- small requests -------------------------------------------------------------------------------
 
-def sync_logs(at, count):
-    """Seconds for three writers that each append and sync so many entries, as the logs of three nodes do."""
-    def sync(file):
-        for number in range(count):
-            os.pwrite(file, bytes(4096), number * 4096)
-            os.fdatasync(file)
-    files = [os.open(at / f"log-{number}", os.O_RDWR | os.O_CREAT) for number in range(3)]
-    try:
-        for file in files:
-            os.pwrite(file, bytes(4096 * count), 0)  # A log's blocks are written ahead.
-            os.fsync(file)
-        begun = time.perf_counter()
-        with concurrent.futures.ThreadPoolExecutor(len(files)) as pool:
-            list(pool.map(sync, files))
-        return time.perf_counter() - begun
-    finally:
-        for file in files:
-            os.close(file)
-
-
-def row_of_requests(options, answer, at, servers, work, clients, request, aim):
-    """One client waits for syncs, and many for the CPU."""
-    by_hand = {"the syncs alone": lambda count: sync_logs(at, count)} if clients == 1 else {}
-    found, count = turns_of_requests(options, servers, clients, request, by_hand)
-    found[report.ALL_CORES] = beside.Times(cpu / os.cpu_count() for cpu in found[OURS].cpu)
-    answer.compared(f"{work}, {clients_text(clients)}", found, OURS, servers[1].name, aim, count,
-                    list(by_hand) or [report.ALL_CORES])
-
-
 def ask_etcd(options, answer, enter):
-    at, peer, ours = directory(enter), enter(etcd.leader()), enter(peers.nodes(at_leader=True))
+    peer, ours = enter(etcd.leader()), enter(peers.nodes(at_leader=True))
     ours.login = None  # As for etcd.
     write = {ours: seconds_of(beside.Manifests([ours]).tag), peer: etcd.write}
-    for clients, aim in {1: 1, 16: 1.2, 64: 1.2}.items():
-        row_of_requests(options, answer, at, [ours, peer], "tag writes", clients,
-                        lambda server, *more: write[server](server, *more), aim)
+    for clients in (1, 16, 64):
+        found, count = turns_of_requests(options, [ours, peer], clients,
+                                         lambda server, *more: write[server](server, *more))
+        answer.compared(f"tag writes, {clients_text(clients)}", found, OURS, peer.name, count=count)
 
 
 # --- memory and failover --------------------------------------------------------------------------

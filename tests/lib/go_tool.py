@@ -60,6 +60,16 @@ def install(module, version, package=""):
     return path
 
 
+def build(folder):
+    """Returns the path of the program that one of the project's own Go modules builds."""
+    if shutil.which("go") is None:
+        raise CannotRun("Go is not installed")
+    done = _run(["go", "build", "-C", str(folder), "-o", str(TOOLS / folder.name), "."])
+    if done.returncode != 0:
+        raise CannotRun(f"go build {folder.name}: {done.stderr.strip()[-300:]}")
+    return TOOLS / folder.name
+
+
 def source(module, version):
     """Returns the directory with the module's files."""
     go = shutil.which("go")

@@ -1,0 +1,172 @@
+"""`scripts/bench rollout`: many machines pull one image with TLS and one password, through containerd's own library.
+`scripts/bench silence`: the longest wait of a client that pushes a large layer."""
+import base64
+import concurrent.futures
+import contextlib
+import http.client
+import json
+import pathlib
+import ssl
+import statistics
+import subprocess
+import tempfile
+import time
+
+import balancer
+import beside
+import caisson
+import distribution
+import docker_push
+import go_tool
+import harness
+import large_layers
+import peers
+import proxy_recipes
+import rivals
+
+MACHINES, LAYERS = 1000, (2_000_000, 1_000_000, 100_000)
+REPOSITORY = "bench/app"
+
+
+class Rollout:
+    def __init__(self, directory, say):
+        try:
+            self.client = go_tool.build(pathlib.Path(__file__).with_name("rollout-client"))
+        except go_tool.CannotRun as why:
+            raise rivals.Missing(str(why)) from why
+        self.tls = balancer.certificate(directory, ["127.0.0.1"])
+        self.trust = ssl.create_default_context(cafile=self.tls[0])
+        self.blobs, self.manifest = distribution.image_of([docker_push.fresh(size) for size in LAYERS])
+        self.table = beside.Table(say, ["work", "seconds", "failed pulls", "elections", "largest process, MiB"])
+        self.failures = {}
+
+    def call(self, server, method, path, body=None, address=None):
+        headers = {"Authorization": "Basic " + base64.b64encode(":".join(server.login).encode()).decode(),
+                   "Content-Type": caisson.MANIFEST if "/manifests/" in path else "application/octet-stream"}
+        with contextlib.closing(http.client.HTTPSConnection(*(address or server.address), timeout=30,
+                                                            context=self.trust)) as connection:
+            connection.request(method, path, body, headers)
+            answer = connection.getresponse()
+            if answer.status >= 300:
+                raise OSError(f"{path}: {answer.status} {answer.read()[:300]}")
+            return answer.read()
+
+    def push(self, server):
+        for data, digest in self.blobs:
+            self.call(server, "POST", f"/v2/{REPOSITORY}/blobs/uploads/?digest={digest}", data)
+        self.call(server, "PUT", f"/v2/{REPOSITORY}/manifests/1", self.manifest)
+
+    @contextlib.contextmanager
+    def nodes(self, count, upstream=None):
+        """Yields the cluster and its peers.Server. It has the image, or else the remote `hub`."""
+        extra = f"{peers.USUAL_LOG}remote_networks: [127.0.0.1]\n"
+        with contextlib.closing(harness.Nodes(count, extra=extra)) as cluster:
+            if upstream:
+                caisson.expect(cluster.call(1, "/api/v1/remotes/hub", "PUT", {"upstream": upstream}), 200)
+            for node in cluster.all():
+                cluster.kill(node)
+            for node in cluster.all():
+                peers.launch_with_tls(cluster, node, self.tls)
+            addresses = [("127.0.0.1", cluster.base_port + node) for node in cluster.all()]
+            server = peers.Server("Caisson", addresses[0], list(map(cluster.pid, cluster.all())), login=cluster.admin)
+            server.addresses = addresses
+            server.settled = lambda: caisson.wait_until(lambda: all(
+                self.call(server, "GET", "/readyz?safe=true", address=address) for address in addresses), 60, "ready")
+            server.settle()
+            if not upstream:
+                self.push(server)
+            yield cluster, server
+
+    def term(self, server):
+        return json.loads(self.call(server, "GET", "/api/v1/cluster"))["term"] if server.name == "Caisson" else 0
+
+    def row(self, work, server, *words, through=None, repository=REPOSITORY, meanwhile=lambda: None):
+        server.settle()
+        term = self.term(server)
+        command = [self.client, "-image", f"{proxy_recipes.HOST}/{repository}:1", "-machines", str(MACHINES),
+                   "-addresses", ",".join(hosts_of(through or server)), *words]
+        environment = {"SSL_CERT_FILE": str(self.tls[0]), "PULL_USER": server.login[0],
+                       "PULL_PASSWORD": server.login[1], "GOGC": "400"}
+        with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as client:
+            meanwhile()
+            result = json.load(client.stdout)
+        server.settle()
+        self.failures |= {f"{work}: {text}": count for text, count in list(result["failures"].items())[:3]}
+        self.table.line(work, f"{result['seconds']:.1f}", str(sum(result["failures"].values())),
+                        str(self.term(server) - term), str(max(map(caisson.peak_memory, server.pids)) >> 20))
+
+
+def hosts_of(server):
+    return [f"{host}:{port}" for host, port in server.addresses]
+
+
+def rows_of_three_nodes(rollout):
+    with rollout.nodes(3) as (cluster, server):
+        def restart():
+            time.sleep(0.5)
+            assert cluster.stop(3) == 0
+            cluster.launch(3)
+            server.pids[2] = cluster.pid(3)
+        rollout.row(f"{MACHINES:,} machines at once", server)
+        with balancer.haproxy(None, 0, rollout.tls, hosts_of(server), True) as proxy:
+            rollout.row("behind HAProxy", server, through=proxy)
+            rollout.row("behind HAProxy, while a node restarts", server, through=proxy, meanwhile=restart)
+        rollout.row("while a node restarts", server, meanwhile=restart)
+        rollout.row("5,000 machines within a minute", server, "-machines", "5000", "-within", "1m")
+
+
+def cpu_ratio(rollout, cluster, server):
+    """The CPU time of all five nodes for 60 pulls at a node without the layer, over that at a holder."""
+    data, digest = docker_push.fresh(20 * beside.MB)
+    rollout.call(server, "POST", f"/v2/{REPOSITORY}/blobs/uploads/?digest={digest}", data)
+
+    def placed():
+        has = [any(cluster.data_dir(node).rglob(digest[7:])) for node in cluster.all()]
+        return sum(has) == 3 and json.loads(rollout.call(server, "GET", "/api/v1/cluster"))["misplaced"] == 0 and has
+
+    def cpu_at(address):
+        server.settle()
+        before = server.cpu_seconds()
+        with concurrent.futures.ThreadPoolExecutor(60) as pool:
+            assert all(pool.map(lambda _: rollout.call(server, "GET", f"/v2/{REPOSITORY}/blobs/{digest}",
+                                                       address=address) == data, range(60)))
+        return server.cpu_seconds() - before
+    has = caisson.wait_until(placed, 120, "three nodes have the layer")
+    return cpu_at(server.addresses[has.index(False)]) / cpu_at(server.addresses[has.index(True)])
+
+
+def bench_rollout(options, say):
+    say(f"An image of {sum(LAYERS) / beside.MB} MB in {len(LAYERS)} layers, on loopback; {options.busy()}.")
+    say()
+    with tempfile.TemporaryDirectory() as directory:
+        rollout = Rollout(pathlib.Path(directory), say)
+        rows_of_three_nodes(rollout)
+        with rollout.nodes(5) as (cluster, server):
+            rollout.row("with five nodes", server)
+            ratio = statistics.median(cpu_ratio(rollout, cluster, server) for _ in range(3))
+        with peers.nodes(count=1) as hub:
+            beside.push_all(hub, rollout.blobs)
+            distribution.Pusher(hub.address[1]).manifest("1", rollout.manifest)
+            with rollout.nodes(3, f"http://{hosts_of(hub)[0]}") as (_, server):
+                rollout.row("from a cold cache", server, repository=f"hub/{REPOSITORY}")
+        ours = dict(rollout.failures)
+        try:
+            with peers.registry("zot", tls=rollout.tls) as zot:
+                rollout.push(zot)
+                rollout.row(f"zot, {MACHINES:,} machines at once", zot)
+        except rivals.Missing as why:
+            say(f"\nNot measured: {why}.")
+    say(f"\n60 pulls of 20 MB take {ratio:.2f} times as much CPU at a node without the layer as at a node with it.\n")
+    assert not ours, ours
+
+
+def bench_silence(options, say):
+    table = beside.Table(say, [f"a push of {options.layer_gb:g} GB", "longest silence, seconds"])
+    for case in large_layers.CASES:
+        with contextlib.closing(harness.Nodes(3, extra=peers.USUAL_LOG)) as cluster:
+            cluster.make_leader(1)
+            push = large_layers.Push(cluster, int(options.layer_gb * 1e9) // large_layers.MIB)
+            case(push)
+            push.finish()
+            table.line(case.__name__.replace("_", " "), f"{push.silence:.1f}")
+    say()
