@@ -167,6 +167,8 @@ struct cold *cold_open(struct worker *home)
     reads->home = home;
     reads->downloads =
         downloads_open(home, &bucket_origin, reads, home->self->config->free_space_mark, SIZE_MAX);
+    CHECK(uv_mutex_init(&reads->lock) == 0);
+    list_init(&reads->waiting);
     list_init(&reads->losses);
     return &reads->cold;
 }
@@ -184,5 +186,6 @@ void cold_release(struct cold *cold)
     struct reads *reads = container_of(cold, struct reads, cold);
 
     downloads_release(reads->downloads);
+    uv_mutex_destroy(&reads->lock);
     free(reads);
 }

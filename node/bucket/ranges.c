@@ -29,19 +29,19 @@
 #include "store/blobs/chunk_sums.h"
 #include "store/catalog/bucket/objects.h"
 
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 /* The first window is one chunk, for an early first byte. */
 #define WINDOW_MAX (4 * CHUNK_SIZE)
-/* Bounds the memory of all windows. Further ranges wait for the whole, which is on the disk. */
-#define READS_MAX 64u
+/* Bounds the memory of all windows. If there are more reads, they take turns. */
+#define WINDOWS_MAX 64u
 
 struct range_read {
     struct reads *reads;
     struct blob_answer answer;
     struct task task;
+    struct list link;     /* While it waits for its turn. */
     uint64_t offset, end; /* offset: of the next byte to send. */
     bool has_begun, has_sums;
     struct chunk_sums sums;
@@ -170,13 +170,31 @@ static void read_run(struct task *task)
 
 /* --- on the client's worker ------------------------------------------------------------------- */
 
+/* The read that has waited longest gets the place of a window that was sent (is_vacated), or a free
+ * one. next joins the queue first, and may be NULL. */
+static void take_turns(struct reads *reads, bool is_vacated, struct range_read *next)
+{
+    uv_mutex_lock(&reads->lock);
+    reads->n_windows -= is_vacated;
+    if (next != NULL) {
+        list_append(&reads->waiting, &next->link);
+    }
+    if (reads->n_windows < WINDOWS_MAX && !list_is_empty(&reads->waiting)) {
+        next = container_of(reads->waiting.next, struct range_read, link);
+        list_remove(&next->link);
+        reads->n_windows++;
+        hand_over(next, reads->home, read_run);
+    }
+    uv_mutex_unlock(&reads->lock);
+}
+
 static void read_over(struct range_read *read)
 {
     struct exchange *exchange = read->answer.exchange;
 
     chunk_sums_release(&read->sums);
     buffer_release(&read->bytes);
-    atomic_fetch_sub(&read->reads->n_ranges, 1);
+    take_turns(read->reads, true, NULL);
     free(read);
     exchange_release(exchange);
 }
@@ -203,7 +221,7 @@ static void drained_cb(struct exchange *exchange)
     if (exchange_is_gone(exchange)) {
         read_over(read);
     } else {
-        hand_over(read, read->reads->home, read_run);
+        take_turns(read->reads, true, read);
     }
 }
 
@@ -249,20 +267,14 @@ static void write_run(struct task *task)
 
 void range_serve(struct reads *reads, const struct blob_answer *answer)
 {
-    struct range_read *read;
+    struct range_read *read = memory_zero(sizeof *read);
 
     PRE(answer->parts == NULL && answer->range.length > 0);
-    if (atomic_fetch_add(&reads->n_ranges, 1) >= READS_MAX) {
-        atomic_fetch_sub(&reads->n_ranges, 1);
-        reads_follow(reads, answer);
-        return;
-    }
-    read = memory_zero(sizeof *read);
     read->reads = reads;
     read->answer = *answer;
     read->offset = answer->range.first;
     read->end = answer->range.first + answer->range.length;
     chunk_sums_init(&read->sums);
     exchange_hold(answer->exchange);
-    hand_over(read, reads->home, read_run);
+    take_turns(reads, false, read);
 }

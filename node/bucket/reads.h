@@ -7,9 +7,9 @@
 #include "node/download/downloads.h"
 #include "store/catalog/bucket/objects.h"
 
-#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <uv.h>
 
 /* What the files that read objects share: cold.c, origin.c, loss.c and ranges.c. */
 
@@ -28,7 +28,9 @@ struct reads {
     struct cold cold;
     struct worker *home;
     struct downloads *downloads;
-    atomic_uint n_ranges; /* The number of running reads of ranges.c, on all workers. */
+    uv_mutex_t lock; /* For the next two fields, which belong to ranges.c. */
+    unsigned n_windows;
+    struct list waiting;
     /* The next fields belong to loss.c. */
     struct list losses;
     struct object_name suspects[SUSPECTS_MAX]; /* Were read with wrong content once. */

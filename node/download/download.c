@@ -196,11 +196,17 @@ static void reconsider(struct download *download)
     }
 }
 
+/* An excerpt has no digest. */
+static bool is_acceptable(const struct download *download)
+{
+    return download->first > 0 || upload_is(download->upload, &download->digest);
+}
+
 static void finish_download(struct download *download)
 {
     bool is_known = download->digest.algorithm == DIGEST_SHA256;
 
-    if (is_known && !upload_is(download->upload, &download->digest)) {
+    if (is_known && !is_acceptable(download)) {
         refuse_content(download);
     } else if (download->is_passing) {
         end_download(download);
@@ -230,8 +236,7 @@ static bool publish(struct download *download)
         growing_file_open(download->growing, fd);
     }
     /* Who needs a copy waits for the commit. */
-    if (written == download->size && !download->is_needed &&
-        upload_is(download->upload, &download->digest)) {
+    if (written == download->size && !download->is_needed && is_acceptable(download)) {
         readable = written;
     }
     growing_file_advance(download->growing, readable);
@@ -358,7 +363,7 @@ static void begin(struct download *download)
 
     if (download->upload == NULL) {
         download->upload = download->is_passing
-                               ? upload_create_in_memory()
+                               ? upload_create_in_memory(download->first)
                                : upload_create(download->downloads->home->content->blobs);
     }
     if (download->growing == NULL) {
@@ -446,6 +451,7 @@ struct download *download_make(struct downloads *downloads, const struct followe
     download->digest = follower->digest;
     download->size = follower->size;
     download->is_passing = is_passing;
+    download->first = follower->need == FOLLOW_EXCERPT ? follower->offset : 0;
     piece_queue_init(&download->pending);
     download->is_direct = follower->is_direct;
     download->is_needed = follower->need == FOLLOW_COPY;

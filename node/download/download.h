@@ -38,6 +38,7 @@ struct download {
     unsigned followers;
     uint64_t idle_ms; /* Since when it has had no followers. */
     bool is_passing;  /* Through memory to one client. */
+    uint64_t first;   /* The offset of an excerpt's first byte; 0 for the whole blob. */
     /* For the origin. */
     bool is_from_upstream; /* This node asked the origin for some of it. */
     uint64_t as_of_ms;     /* copy_time_begin() from before it was stored. */

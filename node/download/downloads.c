@@ -35,7 +35,8 @@
 #define COMPLETE_MS 60000u
 #define UNKEPT_MS   3000u /* Instead of these, for an origin whose blobs are never stored. */
 /* Limits the memory that slow clients can hold in downloads that pass through. */
-#define PASSING_MAX 256u
+#define PASSING_MAX  256u
+#define EXCERPTS_MAX 16u /* More would take the origin's bandwidth from the shared downloads. */
 
 /* --- the table -------------------------------------------------------------------------------- */
 
@@ -87,27 +88,35 @@ static bool has_room(struct downloads *downloads, uint64_t size)
 }
 
 /* Other digests than SHA-256 can only be checked with a file of the whole content. */
-static bool may_pass(const struct downloads *downloads, const struct digest *digest)
+static bool may_pass(const struct downloads *downloads, const struct follower *follower)
 {
-    size_t n = 0;
+    size_t n = 0, n_excerpts = 0;
 
     LIST_FOR_EACH (item, &downloads->items) {
         n += container_of(item, struct download, link)->is_passing;
+        n_excerpts += container_of(item, struct download, link)->first > 0;
     }
-    return n < PASSING_MAX && digest->algorithm == DIGEST_SHA256;
+    return follower->need == FOLLOW_EXCERPT
+               ? n_excerpts < EXCERPTS_MAX
+               : n < PASSING_MAX && follower->digest.algorithm == DIGEST_SHA256;
 }
 
 /* NULL: the disk has no room, and the content cannot pass through. */
 static struct download *make(struct downloads *downloads, const struct follower *follower)
 {
-    bool is_passing = follower->need == FOLLOW_PASSING && may_pass(downloads, &follower->digest);
+    bool is_excerpt = follower->need == FOLLOW_EXCERPT;
+    bool is_passing = (is_excerpt || follower->need == FOLLOW_PASSING) &&
+                      may_pass(downloads, follower);
     struct download *download;
 
+    if (is_excerpt && !is_passing) {
+        return NULL;
+    }
     if (!is_passing && !has_room(downloads, follower->size)) {
         if (downloads->origin->want_room != NULL) {
             downloads->origin->want_room(downloads->data, &follower->digest, follower->size);
         }
-        if (follower->need != FOLLOW_BYTES || !may_pass(downloads, &follower->digest)) {
+        if (follower->need != FOLLOW_BYTES || !may_pass(downloads, follower)) {
             return NULL;
         }
         is_passing = true;
@@ -177,7 +186,7 @@ static void join_run(struct task *task)
         refuse(follower, ERROR_DIGEST, WRONG_MS / 1000, why.text);
         return;
     }
-    download = find(downloads, follower);
+    download = follower->need == FOLLOW_EXCERPT ? NULL : find(downloads, follower);
     if (follower->only_held && (download == NULL || !download_is_first_hand(download))) {
         refuse(follower, ERROR_BLOB_UNKNOWN, 0, "this node does not have the blob");
         return;

@@ -37,6 +37,7 @@ enum follow_need {
     FOLLOW_SHARED,  /* The bytes from a file, while it grows. */
     FOLLOW_FILE,    /* A file with the whole blob. */
     FOLLOW_COPY,    /* A stored blob on this node, even if the follower leaves early. */
+    FOLLOW_EXCERPT, /* Always a new download through memory, from the offset on, and unverified. */
 };
 
 /* A client that follows a download. */

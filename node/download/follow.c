@@ -26,6 +26,9 @@
 
 /* Memory used by a client that does not read. Data that the kernel accepts at once needs none. */
 #define READ_SIZE (128u * 1024)
+/* A range that begins so far ahead of the download gets an excerpt, after waiting for so long. */
+#define AHEAD_SIZE ((uint64_t)4 * 1024 * 1024)
+#define AHEAD_MS   1000
 
 struct follow {
     struct exchange *exchange;
@@ -34,7 +37,8 @@ struct follow {
     struct follow_options options;
     char *repository;
     uint64_t offset, end; /* offset: of the next byte to read. */
-    bool has_begun, is_second;
+    uint64_t excerpt_ms;  /* When to ask for an excerpt (uv_now()); UINT64_MAX: never. */
+    bool has_begun, is_second, is_excerpt;
     struct follower *follower; /* NULL: none yet. */
     struct growing_file_reader reader;
     struct pool_work work; /* While it runs, the following fields belong to the pool. */
@@ -44,7 +48,9 @@ struct follow {
 };
 
 static void follow_next(struct follow *follow);
-static void join(struct follow *follow);
+static void joined_cb(struct follower *follower);
+static void join(struct follow *follow, enum follow_need need,
+                 void (*cb)(struct follower *follower));
 
 static void leave(struct follow *follow)
 {
@@ -171,17 +177,37 @@ static void send_more(struct follow *follow, uint64_t readable)
                        follow->offset - from, &part);
 }
 
-/* The digest was wrong, but the client has received nothing yet: try once more from the start. */
+/* After a failed excerpt, the shared download may still succeed. After a wrong digest, a client
+ * that has received nothing gets one more try. */
 static bool join_again(struct follow *follow, enum error error)
 {
-    if (error != ERROR_DIGEST || follow->has_begun || follow->is_second ||
-        (follow->options.range.first > 0 && follow->options.need != FOLLOW_FILE)) {
+    bool is_retried = error == ERROR_DIGEST && !follow->has_begun && !follow->is_second &&
+                      (follow->options.range.first == 0 || follow->options.need == FOLLOW_FILE);
+
+    if (!is_retried && !follow->is_excerpt) {
         return false;
     }
     follow->is_second = true;
+    follow->is_excerpt = false;
     leave(follow);
-    join(follow);
+    join(follow, follow->options.need, joined_cb);
     return true;
+}
+
+static void excerpt_cb(struct follower *excerpt)
+{
+    struct follow *follow = excerpt->data;
+
+    if (excerpt->error == OK) {
+        leave(follow);
+        follow->follower = excerpt;
+        follow->is_excerpt = true;
+        follow->excerpt_ms = UINT64_MAX;
+    } else {
+        follower_leave(excerpt);
+        follow->excerpt_ms = uv_now(&follow->worker->loop) + AHEAD_MS;
+    }
+    follow_next(follow);
 }
 
 static void follow_next(struct follow *follow)
@@ -206,6 +232,9 @@ static void follow_next(struct follow *follow)
         follow_over(follow, OK, NULL);
     } else if (exchange_queued(follow->exchange) > 0) {
         exchange_on_drained(follow->exchange, drained_cb);
+    } else if (readable + AHEAD_SIZE < follow->offset &&
+               uv_now(&follow->worker->loop) >= follow->excerpt_ms) {
+        join(follow, FOLLOW_EXCERPT, excerpt_cb);
     } else if (readable <= follow->offset) {
         growing_file_wait(growing, &follow->reader, follow->offset, &follow->worker->mailbox,
                           reader_cb);
@@ -234,18 +263,18 @@ static void joined_cb(struct follower *follower)
     }
 }
 
-static void join(struct follow *follow)
+static void join(struct follow *follow, enum follow_need need,
+                 void (*cb)(struct follower *follower))
 {
-    const struct follower_options options = {
-        .repository = bytes_of_string(follow->repository),
-        .digest = follow->options.digest,
-        .size = follow->options.size,
-        .offset = follow->options.need == FOLLOW_FILE ? 0 : follow->offset,
-        .need = follow->options.need,
-        .is_direct = follow->options.is_direct,
-        .only_held = follow->options.only_held};
+    const struct follower_options options = {.repository = bytes_of_string(follow->repository),
+                                             .digest = follow->options.digest,
+                                             .size = follow->options.size,
+                                             .offset = need == FOLLOW_FILE ? 0 : follow->offset,
+                                             .need = need,
+                                             .is_direct = follow->options.is_direct,
+                                             .only_held = follow->options.only_held};
 
-    follower_join(follow->downloads, follow->worker, &options, follow, joined_cb);
+    follower_join(follow->downloads, follow->worker, &options, follow, cb);
 }
 
 void follow_start(struct downloads *downloads, struct exchange *exchange,
@@ -261,8 +290,9 @@ void follow_start(struct downloads *downloads, struct exchange *exchange,
     follow->repository = memory_string(options->repository);
     follow->offset = options->range.first;
     follow->end = options->range.first + options->range.length;
+    follow->excerpt_ms = options->only_held ? UINT64_MAX : uv_now(&follow->worker->loop) + AHEAD_MS;
     follow->reader.is_stirred = true; /* The client may disconnect while no data arrives. */
     exchange_hold(exchange);
     exchange_set_data(exchange, follow, NULL);
-    join(follow);
+    join(follow, options->need, joined_cb);
 }

@@ -87,9 +87,13 @@ struct upload *upload_create(struct blob_store *store)
     return upload;
 }
 
-struct upload *upload_create_in_memory(void)
+struct upload *upload_create_in_memory(uint64_t offset)
 {
-    return upload_create(NULL);
+    struct upload *upload = upload_create(NULL);
+
+    upload->size = offset;
+    upload->hash_is_stale = offset > 0;
+    return upload;
 }
 
 uint64_t upload_size(const struct upload *upload)

@@ -13,8 +13,8 @@ struct digest;
  * operation at a time on an upload. */
 struct upload *upload_create(struct blob_store *store);
 /* The same with a file in memory, for content that is only passed on: it cannot be committed or
- * left. Keep it small with upload_forget_before(). */
-struct upload *upload_create_in_memory(void);
+ * left. It begins at offset, and upload_forget_before() keeps it small. */
+struct upload *upload_create_in_memory(uint64_t offset);
 /* Append and hash; bytes are borrowed until the callback. After an error the upload can only be
  * discarded. */
 void upload_append(struct upload *upload, uv_loop_t *loop, struct bytes bytes, upload_cb cb,

@@ -18,11 +18,13 @@ import crane_push
 import distribution
 import docker_push
 import etcd
+import headlines
 import links
 import peers
 import release
 import report
 import rivals
+import rollout
 import sick_disks
 import sink
 import stages
@@ -295,8 +297,8 @@ def ask_many_tags(options, answer, enter):
 
 
 # In the order of the page, so that an interrupted run has measured what matters most.
-ALL = {"release": release.ask_release, "links": links.ask_links, "failover": ask_failover,
-       "company": company.ask_company,
+ALL = {"headlines": headlines.ask_headlines, "release": release.ask_release, "rollout": rollout.ask_rollout,
+       "links": links.ask_links, "failover": ask_failover, "company": company.ask_company,
        "crane": ask_crane, "tls": ask_tls, "get": ask_get, "etcd": ask_etcd, "memory": ask_memory,
        "many-nodes": ask_many_nodes, "many-tags": ask_many_tags, "stages": stages.ask_stages}
 PROFILED = ("release", "links", "crane", "tls", "get", "etcd")

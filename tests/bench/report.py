@@ -18,9 +18,7 @@ DETAILS = ["aim", "CPU ratio", "limits"]  # Printed with each row, but written o
 TARGETS = ["question", "benchmark", "compared with", *DETAILS]
 OLDER = "tables from earlier runs"
 NOT_MEASURED = "not measured"
-# The README repeats the rows of PAGE that have these names.
-HEADLINES = ("a release of 20 services", "the next write after the leader is killed", "push of 100 MB in five layers",
-             "memory of an idle node")
+HEADLINES = "headlines"  # The README repeats this question's table.
 RATE = "a second"
 ALL_CORES = "all cores busy"  # This limit rises when the nodes need less CPU time, so it lowers no aim.
 SHARE_OF_LIMIT = 0.9  # Replaces an aim that lies above a limit.
@@ -69,15 +67,16 @@ def table(head, rows):
 
 
 class Answer:
-    """The table of one question. It prints each row as soon as that is known."""
+    """The table of one question. It prints each row as soon as that is known, and passes its cells to watch()."""
 
-    def __init__(self, say):
-        self.say, self.head, self.rows, self.is_whole = say, None, [], False
+    def __init__(self, say, watch=lambda cells: None):
+        self.say, self.watch, self.head, self.rows, self.is_whole = say, watch, None, [], False
 
     def _add(self, head, cells, **more):
         self.say(line(cells) if self.rows else table(head, [cells]).rstrip())
         self.head = head
         self.rows.append({"cells": cells, **more})
+        self.watch(cells)
 
     def compared(self, work, found, ours, theirs, aim=None, count=None, limits=()):
         """found: beside.by_turns()'s; ours, theirs and limits are names in it. count: the requests of a round."""
@@ -97,9 +96,9 @@ class Answer:
                                        ratio_text(beside.ratios(ours, theirs)),
                                        verdict(f"under {most} MiB", max(ours) < most), "", ""])
 
-    def alone(self, work, ours, aim="", peer="", theirs=""):
-        """A row without a ratio; all cells are texts."""
-        self._add(COMPARED + DETAILS, [work, ours, peer, theirs, "", aim, "", ""])
+    def alone(self, work, ours, aim="", peer="", theirs="", ratio=""):
+        """A row whose cells are all given as texts."""
+        self._add(COMPARED + DETAILS, [work, ours, peer, theirs, ratio, aim, "", ""])
 
     def grown(self, work, found, count=None):
         """found: beside.by_turns()'s, from the smallest to the largest."""
@@ -190,9 +189,9 @@ class Report:
         files[TARGETS_PAGE] = replace_table(files[TARGETS_PAGE], RUN_MARK, TARGETS,
                                             sorted(targets, key=lambda row: order.index(row["question"])))
         files[PAGE] = replace_table(files[PAGE], RUN_MARK, ["this run", "value"], self._facts(answers))
-        public = [row for name in order for row in read_table(files[PAGE], mark_of(name))]
-        files["README.md"] = replace_table(files["README.md"], "\n## Figures\n", COMPARED, [
-            row for name in HEADLINES for row in public if row["benchmark"] == name and "Caisson" in row])
+        public = [row for name in order if name != HEADLINES for row in read_table(files[PAGE], mark_of(name))]
+        files["README.md"] = replace_table(files["README.md"], "\n## Figures\n", COMPARED,
+                                           read_table(files[PAGE], mark_of(HEADLINES)))
         files["docs/reference/benchmarks-ratios.svg"] = ratios_plot(public)
         if "many-tags" in answers and "many-nodes" in answers:
             files["docs/reference/benchmarks-growth.svg"] = plots.growth([

@@ -1,6 +1,7 @@
 """`scripts/bench rollout`: many machines pull one image with TLS and one password, through containerd's own library.
 `scripts/bench silence`: the longest wait of a client that pushes a large layer."""
 import base64
+import collections
 import concurrent.futures
 import contextlib
 import http.client
@@ -22,14 +23,16 @@ import harness
 import large_layers
 import peers
 import proxy_recipes
+import report
 import rivals
 
 MACHINES, LAYERS = 1000, (2_000_000, 1_000_000, 100_000)
 REPOSITORY = "bench/app"
+MEMORY_MIB, CPU_RATIO = 256, 1.5  # The aims.
 
 
 class Rollout:
-    def __init__(self, directory, say):
+    def __init__(self, options, directory):
         try:
             self.client = go_tool.build(pathlib.Path(__file__).with_name("rollout-client"))
         except go_tool.CannotRun as why:
@@ -37,8 +40,8 @@ class Rollout:
         self.tls = balancer.certificate(directory, ["127.0.0.1"])
         self.trust = ssl.create_default_context(cafile=self.tls[0])
         self.blobs, self.manifest = distribution.image_of([docker_push.fresh(size) for size in LAYERS])
-        self.table = beside.Table(say, ["work", "seconds", "failed pulls", "elections", "largest process, MiB"])
-        self.failures = {}
+        self.scale = 0.01 if options.quick else 1
+        self.failures = collections.defaultdict(collections.Counter)  # By the server's name, and then by the error.
 
     def call(self, server, method, path, body=None, address=None):
         headers = {"Authorization": "Basic " + base64.b64encode(":".join(server.login).encode()).decode(),
@@ -77,42 +80,50 @@ class Rollout:
                 self.push(server)
             yield cluster, server
 
-    def term(self, server):
-        return json.loads(self.call(server, "GET", "/api/v1/cluster"))["term"] if server.name == "Caisson" else 0
-
-    def row(self, work, server, *words, through=None, repository=REPOSITORY, meanwhile=lambda: None):
-        server.settle()
-        term = self.term(server)
-        command = [self.client, "-image", f"{proxy_recipes.HOST}/{repository}:1", "-machines", str(MACHINES),
-                   "-addresses", ",".join(hosts_of(through or server)), *words]
+    def pull(self, server, machines=MACHINES, within_seconds=0, through=None, repository=REPOSITORY,
+             meanwhile=lambda: None):
+        """Returns the seconds until the last pull has ended."""
+        command = [self.client, "-image", f"{proxy_recipes.HOST}/{repository}:1",
+                   "-machines", str(round(machines * self.scale)), "-within", f"{within_seconds * self.scale}s",
+                   "-addresses", ",".join(hosts_of(through or server))]
         environment = {"SSL_CERT_FILE": str(self.tls[0]), "PULL_USER": server.login[0],
                        "PULL_PASSWORD": server.login[1], "GOGC": "400"}
         with subprocess.Popen(command, env=environment, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as client:
             meanwhile()
             result = json.load(client.stdout)
         server.settle()
-        self.failures |= {f"{work}: {text}": count for text, count in list(result["failures"].items())[:3]}
-        self.table.line(work, f"{result['seconds']:.1f}", str(sum(result["failures"].values())),
-                        str(self.term(server) - term), str(max(map(caisson.peak_memory, server.pids)) >> 20))
+        self.failures[server.name].update(result["failures"])
+        return result["seconds"]
 
 
 def hosts_of(server):
     return [f"{host}:{port}" for host, port in server.addresses]
 
 
-def rows_of_three_nodes(rollout):
-    with rollout.nodes(3) as (cluster, server):
-        def restart():
-            time.sleep(0.5)
-            assert cluster.stop(3) == 0
-            cluster.launch(3)
-            server.pids[2] = cluster.pid(3)
-        rollout.row(f"{MACHINES:,} machines at once", server)
-        with balancer.haproxy(None, 0, rollout.tls, hosts_of(server), True) as proxy:
-            rollout.row("behind HAProxy", server, through=proxy)
-            rollout.row("behind HAProxy, while a node restarts", server, through=proxy, meanwhile=restart)
-        rollout.row("while a node restarts", server, meanwhile=restart)
-        rollout.row("5,000 machines within a minute", server, "-machines", "5000", "-within", "1m")
+def rows_of_three_nodes(options, answer, rollout, cluster, server):
+    def term():
+        return json.loads(rollout.call(server, "GET", "/api/v1/cluster"))["term"]
+
+    def restart():
+        time.sleep(0.5)
+        assert cluster.stop(3) == 0
+        cluster.launch(3)
+        server.pids[2] = cluster.pid(3)
+    with peers.registry("zot", tls=rollout.tls) as zot:
+        rollout.push(zot)
+        found = beside.by_turns(options, {one.name: (lambda _, one=one: rollout.pull(one), one)
+                                          for one in (server, zot)})
+    assert not rollout.failures[server.name], rollout.failures  # A failed pull may be a quick one.
+    answer.compared(f"{MACHINES:,} machines pull an image at once", found, server.name, zot.name, 2)
+    before = term()
+    rollout.pull(server, 5000, 60)
+    elections, peak = term() - before, max(map(caisson.peak_memory, server.pids)) >> 20
+    answer.alone("5,000 machines within a minute", f"{elections} elections, {peak} MiB",
+                 report.verdict(f"0 and {MEMORY_MIB} MiB", elections == 0 and peak <= MEMORY_MIB))
+    with balancer.haproxy(None, 0, rollout.tls, hosts_of(server), True) as proxy:
+        rollout.pull(server, through=proxy)
+        rollout.pull(server, through=proxy, meanwhile=restart)
+    rollout.pull(server, meanwhile=restart)
 
 
 def cpu_ratio(rollout, cluster, server):
@@ -135,29 +146,24 @@ def cpu_ratio(rollout, cluster, server):
     return cpu_at(server.addresses[has.index(False)]) / cpu_at(server.addresses[has.index(True)])
 
 
-def bench_rollout(options, say):
-    say(f"An image of {sum(LAYERS) / beside.MB} MB in {len(LAYERS)} layers, on loopback; {options.busy()}.")
-    say()
-    with tempfile.TemporaryDirectory() as directory:
-        rollout = Rollout(pathlib.Path(directory), say)
-        rows_of_three_nodes(rollout)
-        with rollout.nodes(5) as (cluster, server):
-            rollout.row("with five nodes", server)
-            ratio = statistics.median(cpu_ratio(rollout, cluster, server) for _ in range(3))
-        with peers.nodes(count=1) as hub:
-            beside.push_all(hub, rollout.blobs)
-            distribution.Pusher(hub.address[1]).manifest("1", rollout.manifest)
-            with rollout.nodes(3, f"http://{hosts_of(hub)[0]}") as (_, server):
-                rollout.row("from a cold cache", server, repository=f"hub/{REPOSITORY}")
-        ours = dict(rollout.failures)
-        try:
-            with peers.registry("zot", tls=rollout.tls) as zot:
-                rollout.push(zot)
-                rollout.row(f"zot, {MACHINES:,} machines at once", zot)
-        except rivals.Missing as why:
-            say(f"\nNot measured: {why}.")
-    say(f"\n60 pulls of 20 MB take {ratio:.2f} times as much CPU at a node without the layer as at a node with it.\n")
-    assert not ours, ours
+def ask_rollout(options, answer, enter):
+    rollout = Rollout(options, pathlib.Path(enter(tempfile.TemporaryDirectory(prefix="caisson-bench."))))
+    with rollout.nodes(3) as (cluster, server):
+        rows_of_three_nodes(options, answer, rollout, cluster, server)
+    with rollout.nodes(5) as (cluster, server):
+        rollout.pull(server)
+        ratio = statistics.median(cpu_ratio(rollout, cluster, server) for _ in range(3))
+    answer.alone("CPU for pulls at a node without the layer", f"{ratio:.2f} times",
+                 report.verdict(f"{CPU_RATIO} times", ratio <= CPU_RATIO), "a node with it")
+    with peers.nodes(count=1) as hub:
+        beside.push_all(hub, rollout.blobs)
+        distribution.Pusher(hub.address[1]).manifest("1", rollout.manifest)
+        with rollout.nodes(3, f"http://{hosts_of(hub)[0]}") as (_, server):
+            rollout.pull(server, repository=f"hub/{REPOSITORY}")
+    failures = rollout.failures[server.name]
+    answer.alone("failed pulls in all rollouts", str(failures.total()), report.verdict(0, not failures))
+    for text, count in failures.most_common(5):
+        answer.say(f"{count} times: {text}")
 
 
 def bench_silence(options, say):

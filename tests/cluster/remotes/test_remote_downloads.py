@@ -77,6 +77,21 @@ def test_a_part_of_a_layer(nodes, hub):
     assert hub.count("blob") == 1
 
 
+@pytest.mark.slow
+def test_a_range_does_not_wait_for_the_bytes_before_it(nodes, hub):
+    """Lazy pulls begin with the last bytes of a layer. The whole layer would take five minutes."""
+    layer = random.Random(10).randbytes(30_000_000)
+    hub.push(APP, "1.0", [layer])
+    hub.mood.rate = 100_000
+    remote = Remote(nodes, hub)
+    remote.digest()
+    for node, wanted, part in zip(NODES, ("-51", "20000000-20000099", "29990000-"),
+                                  (layer[-51:], layer[20_000_000:20_000_100], layer[29_990_000:])):
+        answer = remote.get(f"blobs/{digest_of(layer)}", node, headers={"Range": f"bytes={wanted}"})
+        assert answer.status == 206 and answer.body == part
+    assert hub.sent() < len(layer) / 3
+
+
 def asker(remote):
     """Returns the node that fetches blobs from the registry itself."""
     for node in NODES:

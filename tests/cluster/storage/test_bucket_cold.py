@@ -136,14 +136,15 @@ def test_ranges_of_a_large_object_are_checked_by_its_sums(bucket, fresh_cluster)
 
     over = threading.Event()
     site.proxy.seen.clear()
-    with site.answering(blob, hold_sums), concurrent.futures.ThreadPoolExecutor(64) as pool:
+    with site.answering(blob, hold_sums), concurrent.futures.ThreadPoolExecutor(80) as pool:
         try:
-            pulls = [pool.submit(blob.pulls, 1, 64 * MIB, 64 * MIB + i) for i in range(64)]
+            pulls = [pool.submit(blob.pulls, 1, 64 * MIB, 64 * MIB + i) for i in range(80)]
             caisson.wait_until(lambda: blob.gets() >= 64, 30, "as many ranges as may hold memory are under way")
-            assert blob.pulls(1, 5, 50) and not any(pull.done() for pull in pulls), "one more gets it from the whole"
+            caisson.let_pass(1)
+            assert blob.gets() == 64, "the others wait for their turn, and not for the whole layer"
         finally:
             over.set()
-        assert all(pull.result() for pull in pulls)
+        assert all(pull.result() for pull in pulls) and blob.gets() == 2 * len(pulls)
 
     def flip_windows(request):
         answer = request.forward()

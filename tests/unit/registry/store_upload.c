@@ -330,7 +330,7 @@ static void test_upload__readers_follow_it(void **state)
 static void test_upload__forgets_its_beginning(void **state)
 {
     struct fixture *fixture = *state;
-    struct upload *upload = upload_create_in_memory();
+    struct upload *upload = upload_create_in_memory(0);
     uint8_t *content = calloc(1, 1024 * 1024);
     struct digest digest;
     struct stat before, after;

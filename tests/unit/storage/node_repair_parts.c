@@ -33,7 +33,7 @@ static void test_parts__the_smallest_ones_go_first(void **state)
     (void)state;
     for (size_t i = 0; i < OFFERED; i++) {
         size_t size = i * 37 % OFFERED + 1; /* Each size comes once, out of order. */
-        struct upload *upload = upload_create_in_memory();
+        struct upload *upload = upload_create_in_memory(0);
         struct digest digest = digest_for(size);
 
         assert_int_equal(upload_append_now(upload, bytes_of(zeros, size), NULL), OK);
