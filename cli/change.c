@@ -248,9 +248,11 @@ int cli_change(const struct cli_args *args, const struct cli_change *change)
     struct cli_change warned = *change;
 
     if (json_object_get(trial, "warnings") != NULL) {
-        warned.warnings = warned.warnings != NULL ? warned.warnings : json_array();
-        json_array_extend(warned.warnings, json_object_get(trial, "warnings"));
+        warned.warnings = json_copy(json_object_get(trial, "warnings"));
+        (void)json_array_extend(warned.warnings, change->warnings);
+        json_decref(change->warnings);
     }
+    warned.asks_if_removing &= !json_is_true(json_object_get(trial, "destroys"));
     if (code == CLI_OK && args->is_dry_run) {
         show_dry_run(&warned, trial);
     } else if (code == CLI_OK) {

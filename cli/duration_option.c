@@ -1,18 +1,14 @@
 #include "cli/duration_option.h"
 
 #include "base/bytes.h"
-#include "base/nearest.h"
 #include "base/text/duration.h"
 #include "base/text/user_value.h"
 #include "cli/cli.h"
-#include "cli/report.h"
 
 #include <ctype.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define ANY_LENGTH    (DURATION_OR_ZERO | DURATION_CENTURY)
-#define MONTHS_MAX    24
 #define REWRITTEN_MAX 16 /* More than any command has options for durations. */
 
 bool cli_wait_is_bare(const struct cli_command *command, const char *name, const char *next)
@@ -34,33 +30,12 @@ bool cli_wait_is_bare(const struct cli_command *command, const char *name, const
            duration_parse_as(bytes_of_string(next), ANY_LENGTH, &ms, NULL) != OK;
 }
 
-/* Is the option about how long something is kept, which is usually weeks or more? */
-static bool is_long_term(const struct cli_command *command, const char *name)
-{
-    static const char *const names[] = {
-        "--audit", "--lapse", "--promotions", "--tag-history", "--undo", "--untagged", NULL};
-
-    return strncmp(name, "--keep-", strlen("--keep-")) == 0 || name_is_listed(name, names) ||
-           (strcmp(name, "--for") == 0 && strncmp(command->name, "robot ", strlen("robot ")) == 0);
-}
-
-const char *cli_duration_option(const struct cli_command *command, const struct cli_option *option,
-                                const char *value)
+const char *cli_duration_option(const struct cli_option *option, const char *value)
 {
     static char rewritten[REWRITTEN_MAX][USER_VALUE_TEXT_MAX];
     static size_t n_rewritten;
-    size_t n = strspn(value, "0123456789");
-    unsigned long count = n > 0 && n <= 3 ? strtoul(value, NULL, 10) : 0;
 
-    if (!option->is_duration) {
-        return value;
-    }
-    if (count > 0 && count <= MONTHS_MAX && strcmp(value + n, "m") == 0 &&
-        is_long_term(command, option->name)) {
-        cli_note("%s %s means %lu minute%s; for %lu month%s, write %lud", option->name, value,
-                 count, cli_plural((int64_t)count), count, cli_plural((int64_t)count), count * 30);
-    }
-    if (n_rewritten == REWRITTEN_MAX ||
+    if (!option->is_duration || n_rewritten == REWRITTEN_MAX ||
         bytes_equal_string(user_duration_rewrite(bytes_of_string(value), rewritten[n_rewritten]),
                            value)) {
         return value;

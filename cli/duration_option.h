@@ -16,9 +16,7 @@ struct cli_option;
 bool cli_wait_is_bare(const struct cli_command *command, const char *name, const char *next);
 
 /* The value to use for an option. If its row is a CLI_DURATION_OPTION(), years become
- * days ("1y" gives "365d"), and minutes that were probably meant as months get a note on stderr.
- * The result is valid until the process exits. */
-const char *cli_duration_option(const struct cli_command *command, const struct cli_option *option,
-                                const char *value);
+ * days ("1y" gives "365d"). The result is valid until the process exits. */
+const char *cli_duration_option(const struct cli_option *option, const char *value);
 
 #endif

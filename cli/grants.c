@@ -148,29 +148,17 @@ static json_t *entries_lost(const struct grant_list *before, const struct grant_
     return lost;
 }
 
-/* entries_lost() for the lists that two objects have under a key. */
-static json_t *member_lost(const json_t *current, const json_t *next, const char *key,
-                           unsigned mark)
+json_t *cli_grants_lost(const json_t *current, const json_t *body)
 {
     struct grant_list before = {.n = 0}, after = {.n = 0};
     struct reason why;
 
-    if (grants_read(current, key, mark, &before, &why) != OK ||
-        grants_read(next, key, mark, &after, &why) != OK) {
+    if (json_object_get(body, "bindings") == NULL ||
+        grants_read(current, "bindings", 0, &before, &why) != OK ||
+        grants_read(body, "bindings", 0, &after, &why) != OK) {
         return json_array();
     }
-    return entries_lost(&before, &after, mark);
-}
-
-json_t *cli_grants_lost(const json_t *current, const json_t *body)
-{
-    return json_object_get(body, "bindings") != NULL ? member_lost(current, body, "bindings", 0)
-                                                     : json_array();
-}
-
-json_t *cli_deny_rules_lost(const json_t *before, const json_t *after)
-{
-    return member_lost(before, after, "deny", GRANT_DENIES);
+    return entries_lost(&before, &after, 0);
 }
 
 /* The entries of a subject's list that do not come from its groups, as grants_read() takes them. */

@@ -21,9 +21,6 @@ int cli_grants_edit(json_t *body, const json_t *current, const struct cli_list *
 /* What the "bindings" of current allow for a pattern, and those of body no longer, as texts;
  * nothing if body has none. The caller owns the list. */
 json_t *cli_grants_lost(const json_t *current, const json_t *body);
-/* The deny rules that a setting has before a change and lacks after it, as a list of
- * ACTIONS:PATTERN that the caller owns. It is empty for settings that have no such rules. */
-json_t *cli_deny_rules_lost(const json_t *before, const json_t *after);
 /* The deny rules that the member "revoke" of a request would remove from a subject, as a list of
  * ACTIONS:PATTERN that the caller owns. subject: as the API shows it; may be NULL. */
 json_t *cli_grants_lifted(const json_t *subject, const json_t *body);

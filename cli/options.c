@@ -120,7 +120,7 @@ static bool take_option(int argc, char **argv, int *i, const struct cli_command 
         return true;
     }
     if (equals != NULL && strncmp(argv[*i], "--", 2) == 0) {
-        return set_option(option, cli_duration_option(command, option, equals + 1), given);
+        return set_option(option, cli_duration_option(option, equals + 1), given);
     }
     if (cli_wait_is_bare(command, option->name, *i + 1 < argc ? argv[*i + 1] : NULL)) {
         return set_option(option, CLI_WAIT_DEFAULT, given);
@@ -130,7 +130,7 @@ static bool take_option(int argc, char **argv, int *i, const struct cli_command 
         return false;
     }
     *i += 1;
-    return set_option(option, cli_duration_option(command, option, argv[*i]), given);
+    return set_option(option, cli_duration_option(option, argv[*i]), given);
 }
 
 /* Take the options out of argv, and leave the arguments in argv[1..]. Returns their number, or -1

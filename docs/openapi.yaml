@@ -6156,7 +6156,8 @@ components:
               before: {type: object, nullable: true, description: "The fields that differ, as texts for people"}
               after: {type: object, nullable: true}
         more: {type: boolean, description: "The list is incomplete, because it is too long, the request needs further steps, or the caller cannot see the rest"}
-        warnings: {type: array, items: {type: string}, description: 'For administrators: the gates and votes that could no longer pass, the images that would lose their receipts, and weaknesses of a new layout of the nodes'}
+        warnings: {type: array, items: {type: string}, description: 'Likely mistakes, what would be lost, and the gates and votes that could not pass'}
+        destroys: {type: boolean, description: 'Only if a warning is about a loss that somebody should confirm'}
         moves: {type: object, description: 'Only for a change of a node: the copies and bytes that would move, as in its response'}
         withdraws_receipts: {type: boolean, description: 'Only if images would lose the receipts of their stage'}
         waits: {type: object, description: "The request would only wait for a pipeline's vote, and this is its 202 response. For /config, the changes field lists all changes that would wait, each with what and pipeline"}

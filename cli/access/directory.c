@@ -100,7 +100,6 @@ static int prepare_directory(struct setting_call *call)
     int code;
 
     if (call->verb == SETTING_DELETE) {
-        edit_warn(call, "the users of %s keep their accounts, but cannot log in", call->name);
         return CLI_OK;
     }
     edit_done(call, "%s To test it, run: caisson directory test %s USER", call->change.done,

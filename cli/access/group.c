@@ -35,7 +35,6 @@ static int prepare_group(struct setting_call *call)
 
     call->change.was_silent = true;
     if (call->verb == SETTING_DELETE) {
-        cli_change_preview(call->args, &call->change);
         return CLI_OK;
     }
     if (given.members.removed.n + given.grants.removed.n + given.outside.removed.n == 0) {

@@ -25,7 +25,7 @@ static json_t *texts_lost(const json_t *before, const json_t *after)
     return lost;
 }
 
-static bool warn_of(struct setting_call *call, const char *what, json_t *lost)
+static void warn_of(struct setting_call *call, const char *what, json_t *lost)
 {
     size_t n = json_array_size(lost);
     const char *noun = call->args->setting->noun;
@@ -39,20 +39,15 @@ static bool warn_of(struct setting_call *call, const char *what, json_t *lost)
                   noun, call->name, n, what, cli_plural((int64_t)n), texts, noun);
     }
     json_decref(lost);
-    return n > 0;
 }
 
 void losses_of_lists(struct setting_call *call)
 {
     const json_t *now = call->current, *body = call->change.call.body;
-    bool loses = json_object_get(body, "remove_members") != NULL;
 
-    loses |= warn_of(call, "member",
-                     texts_lost(json_object_get(now, "members"), json_object_get(body, "members")));
-    loses |= warn_of(call, "outside group",
-                     texts_lost(json_object_get(now, "outside"), json_object_get(body, "outside")));
-    loses |= warn_of(call, "grant", cli_grants_lost(now, body));
-    if (loses) {
-        cli_change_preview(call->args, &call->change);
-    }
+    warn_of(call, "member",
+            texts_lost(json_object_get(now, "members"), json_object_get(body, "members")));
+    warn_of(call, "outside group",
+            texts_lost(json_object_get(now, "outside"), json_object_get(body, "outside")));
+    warn_of(call, "grant", cli_grants_lost(now, body));
 }

@@ -42,7 +42,6 @@ static int prepare_robot(struct setting_call *call)
 
     if (call->verb == SETTING_DELETE) {
         change->was_silent = true;
-        cli_change_preview(call->args, change);
         return CLI_OK;
     }
     change->question = given.less.n > 0 ? change->question : NULL;

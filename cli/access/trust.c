@@ -96,7 +96,6 @@ static int prepare_rule(struct setting_call *call)
     int code;
 
     if (call->verb == SETTING_DELETE) {
-        cli_change_preview(call->args, change);
         return CLI_OK;
     }
     change->question = given.less.n > 0 ? change->question : NULL;

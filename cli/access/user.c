@@ -97,9 +97,7 @@ static int read_user(const struct setting_call *call, json_t *body)
 static int prepare_user(struct setting_call *call)
 {
     static const struct edit_member members[] = {{"person", "person", &given.person}, {0}};
-    const json_t *sources = json_object_get(call->current, "sources");
     struct cli_change *change = &call->change;
-    char names[256];
 
     cli_path(call->path, USERS "/%s", CLI_ENCODED(call->name));
     change->was_silent = true;
@@ -114,14 +112,6 @@ static int prepare_user(struct setting_call *call)
                    ? code
                    : cli_grants_edit(change->call.body, call->current, &given.more, &given.less);
     }
-    if (json_array_size(sources) > 0) {
-        cli_join(sources, " or ", names, sizeof names);
-        edit_warn(call,
-                  "as long as %s accepts %s, the next login recreates the account: disable the "
-                  "user there",
-                  names, call->name);
-    }
-    cli_change_preview(call->args, change);
     return CLI_OK;
 }
 

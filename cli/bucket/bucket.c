@@ -105,23 +105,6 @@ static int check(struct setting_call *call)
     return code != CLI_OK || !moves ? code : bucket_verify_settings(client, body);
 }
 
-static void warn(struct setting_call *call)
-{
-    const char *keep = json_member_string(call->change.call.body, "keep_deleted");
-
-    if (changes(call, "delete_adopted") &&
-        json_is_true(json_object_get(call->change.call.body, "delete_adopted"))) {
-        edit_warn(call,
-                  "Garbage collection will then delete layers of the old registry, which must no "
-                  "longer run. This cannot be undone, and nothing more can be adopted.");
-    }
-    if (call->current != NULL && keep != NULL &&
-        edit_is_shorter(keep, cli_text(call->current, "keep_deleted"))) {
-        edit_warn(call, "Backups created with --without-bucket will then be valid for only %s.",
-                  keep);
-    }
-}
-
 static int prepare_put(struct setting_call *call)
 {
     static const struct edit_member members[] = {
@@ -158,21 +141,15 @@ static int prepare_put(struct setting_call *call)
                   "replication update --store both` or `--store bucket`.",
                   call->name);
     }
-    warn(call);
     return check(call);
 }
 
 static int prepare_delete(struct setting_call *call)
 {
-    const json_t *needed = json_object_get(json_object_get(call->current, "state"), "needed");
-
     call->change.call.path = given.force ? BUCKET_PATH "?force=true" : BUCKET_PATH;
     call->change.name = cli_text(call->current, "url");
     call->change.question = "Stop using the bucket?";
     edit_done(call, "The cluster no longer uses %s. Nothing in it was deleted.", call->change.name);
-    if (given.force && objects_of(call->current, "needed") > 0) {
-        edit_warn(call, "Content on too few disks, or on none, loses %s.", BUCKET_AMOUNT(needed));
-    }
     return CLI_OK;
 }
 

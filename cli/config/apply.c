@@ -8,9 +8,7 @@
 #include "cli/config/effects.h"
 #include "cli/config/files.h"
 #include "cli/config/lint.h"
-#include "cli/config/people.h"
 #include "cli/difference.h"
-#include "cli/grants.h"
 #include "cli/output.h"
 #include "cli/pattern_note.h"
 #include "cli/report.h"
@@ -91,16 +89,20 @@ static void explain_refusal(const struct applying *applying, const json_t *answe
 }
 
 /* Without a plan, this asks for one; with it, for its changes. */
+static struct cli_call call_of(const struct applying *applying, const char *path)
+{
+    return (struct cli_call){"POST", path,
+                             json_pack("{s:O, s:b, s:O*}", "settings", applying->files.settings,
+                                       "prune", (int)applying->choice->prunes, "revision",
+                                       json_object_get(applying->plan, "revision"))};
+}
+
 static int post(struct applying *applying, const char *path, json_t **answer)
 {
-    struct cli_call call = {.method = "POST", .path = path};
+    const struct cli_call call = call_of(applying, path);
     struct cli_reply reply;
-    int code;
+    int code = cli_request(applying->args->client, &call, &reply);
 
-    call.body = json_pack("{s:O, s:b, s:O*}", "settings", applying->files.settings, "prune",
-                          (int)applying->choice->prunes, "revision",
-                          json_object_get(applying->plan, "revision"));
-    code = cli_request(applying->args->client, &call, &reply);
     if (code == CLI_OK) {
         explain_refusal(applying, reply.body);
         code = cli_reply_check(&reply);
@@ -156,7 +158,7 @@ static int make_plan(struct applying *applying)
 
     applying->warnings = json_array();
     if (code == CLI_OK && applying->args->spelling == CLI_NEW) {
-        code = config_lint(&applying->files, applying->warnings);
+        code = config_check_files(&applying->files);
     }
     code = code != CLI_OK ? code : post(applying, PATH, &applying->plan);
     if (code == CLI_OK) {
@@ -257,73 +259,33 @@ static void warn_of_votes(const json_t *trial, json_t *warnings)
     }
 }
 
-/* An export has no secrets, and does not say whether the client had one. */
-static void warn_of_secrets(const json_t *plan, json_t *warnings)
-{
-    json_t *change;
-    size_t i;
-
-    json_array_foreach(json_object_get(plan, "changes"), i, change)
-    {
-        const json_t *after = json_object_get(change, "after");
-        const char *name = cli_text(change, "name");
-
-        if (strcmp(cli_text(change, "kind"), "issuers") == 0 &&
-            strcmp(cli_text(change, "action"), "add") == 0 &&
-            cli_text(after, "client_id")[0] != '\0' &&
-            json_object_get(after, "client_secret") == NULL) {
-            json_array_append_new(
-                warnings, json_sprintf("the issuer %s gets no client secret. Unless its client is "
-                                       "public, logins fail until you run: caisson issuer update "
-                                       "%s --client-secret-file FILE",
-                                       name, name));
-        }
-    }
-}
-
-/* Returns true if the plan removes a deny rule from a subject that stays. For groups that are
- * deleted or lose members, the server's dry run has the warning. */
-static bool warn_of_deny_rules(const json_t *plan, json_t *warnings)
-{
-    size_t n_before = json_array_size(warnings), i;
-    json_t *change;
-
-    json_array_foreach(json_object_get(plan, "changes"), i, change)
-    {
-        const json_t *after = json_object_get(change, "after");
-        json_t *lost = json_is_object(after)
-                           ? cli_deny_rules_lost(json_object_get(change, "before"), after)
-                           : NULL;
-
-        for (size_t k = 0; k < json_array_size(lost); k++) {
-            json_array_append_new(
-                warnings,
-                json_sprintf("warning: this removes the deny rule %s of %s, and so may give access",
-                             json_string_value(json_array_get(lost, k)), cli_text(change, "name")));
-        }
-        json_decref(lost);
-    }
-    return json_array_size(warnings) > n_before;
-}
-
 /* Let the server try the changes, and collect what they would do. */
 static int try_plan(struct applying *applying, bool *destroys)
 {
     const struct cli_args *args = applying->args;
     const json_t *settings = applying->files.settings;
     json_t *trial;
-    int code = post(applying, DRY_RUN_PATH, &trial);
+    int code;
 
+    if (args->spelling != CLI_NEW && !args->is_dry_run) { /* It works without dry runs too. */
+        const struct cli_call call = call_of(applying, PATH);
+
+        json_decref(applying->warnings);
+        applying->warnings = cli_preview_warnings(args->client, &call);
+        json_decref(call.body);
+        return CLI_OK;
+    }
+    code = post(applying, DRY_RUN_PATH, &trial);
     if (code != CLI_OK) {
         return code;
     }
     (void)json_array_extend(applying->warnings, json_object_get(trial, "warnings"));
     correct_remotes(applying->changes, trial);
     warn_of_votes(args->is_dry_run ? trial : NULL, applying->warnings);
-    warn_of_secrets(applying->plan, applying->warnings);
     *destroys =
-        config_effects_on_content(args->client, settings, applying->plan, applying->warnings) ||
+        config_effects_on_tags(args->client, settings, applying->plan, applying->warnings) ||
         cli_difference_removes(applying->changes) || adds_refusal(applying->changes) ||
+        json_is_true(json_object_get(trial, "destroys")) ||
         json_is_true(json_object_get(trial, "withdraws_receipts"));
     json_decref(trial);
     if (args->is_dry_run) {
@@ -386,17 +348,15 @@ static int make_changes(struct applying *applying)
 {
     const struct cli_args *args = applying->args;
     size_t n = json_array_size(applying->changes);
-    json_t *answer = NULL, *pipelines = json_object_get(applying->files.settings, "pipelines");
+    json_t *answer = NULL;
     const json_t *notes = json_object_get(applying->plan, "patterns");
     bool destroys = false, asks;
-    int code = n > 0 && (args->spelling == CLI_NEW || args->is_dry_run)
-                   ? try_plan(applying, &destroys)
-                   : CLI_OK;
+    int code = n > 0 ? try_plan(applying, &destroys) : CLI_OK;
 
     if (code != CLI_OK) {
         return code;
     }
-    asks = (warn_of_deny_rules(applying->plan, applying->warnings) || destroys) && cli_asks(args);
+    asks = destroys && cli_asks(args);
     if (asks || (!cli_wants_data() && !cli_is_quiet())) {
         cli_difference_print(asks ? stderr : stdout, applying->changes);
     }
@@ -409,9 +369,6 @@ static int make_changes(struct applying *applying)
     }
     code = asks ? cli_confirm(args, n == 1 ? "Make this change?" : "Make these changes?") : CLI_OK;
     code = code != CLI_OK ? code : post(applying, PATH, &answer);
-    if (code == CLI_OK && args->spelling == CLI_NEW && json_array_size(pipelines) > 0) {
-        cli_pipeline_check_people(args->client, pipelines);
-    }
     code = code != CLI_OK ? code : report(applying, answer);
     json_decref(answer);
     return code;

@@ -281,7 +281,6 @@ static int run_lint(const struct cli_args *args)
 
     given.choice.skips_secrets = true;
     code = code != CLI_OK ? code : config_files_read(&given.choice, &files);
-    code = code != CLI_OK ? code : config_lint_patterns(&files, warnings);
     code = code != CLI_OK ? code : config_lint(&files, warnings);
     if (code == CLI_OK) {
         print_lint(&files, warnings);

@@ -272,29 +272,6 @@ void edit_warn(struct setting_call *call, const char *format, ...)
     call->change.asks_if_removing = false;
 }
 
-void edit_warn_of_size(struct setting_call *call, const json_t *before, const json_t *after,
-                       int64_t used)
-{
-    int64_t limit = json_integer_value(after);
-
-    if (json_is_integer(after) && limit < used &&
-        (!json_is_integer(before) || limit < json_integer_value(before))) {
-        edit_warn(call,
-                  "%s contains %s: the least recently used images will be deleted until %s remain",
-                  call->name, CLI_SIZE((uint64_t)used), CLI_SIZE((uint64_t)limit));
-    }
-}
-
-void edit_warn_of_copies(struct setting_call *call, int64_t before, int64_t after)
-{
-    if (after < before) {
-        edit_warn(call,
-                  "content will be stored on %" PRId64 " node%s instead of %" PRId64
-                  ": the other copies will be deleted",
-                  after, cli_plural(after), before);
-    }
-}
-
 static uint64_t duration_of(const char *text)
 {
     uint64_t ms = UINT64_MAX;

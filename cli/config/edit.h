@@ -74,12 +74,6 @@ void edit_done(struct setting_call *call, const char *format, ...)
 void edit_warn(struct setting_call *call, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* Warn if images would go because the limit is new or lower, and below what is used. before and
- * after: sizes; anything else is no limit. */
-void edit_warn_of_size(struct setting_call *call, const json_t *before, const json_t *after,
-                       int64_t used);
-/* Warn if after is less than before. */
-void edit_warn_of_copies(struct setting_call *call, int64_t before, int64_t after);
 /* Compare two durations. NULL and any text that is not a duration count as forever. */
 bool edit_is_shorter(const char *after, const char *before);
 

@@ -1,7 +1,6 @@
 #include "cli/config/effects.h"
 
 #include "base/json.h"
-#include "base/text/byte_size.h"
 #include "cli/answers.h"
 #include "cli/client.h"
 #include "cli/report.h"
@@ -143,55 +142,8 @@ static bool removes_tags(const struct cli_client *client, const json_t *settings
     return may_remove;
 }
 
-static void describe_cache(const struct cli_client *client, const char *remote, json_t *sentences)
-{
-    const struct cli_call call = {.method = "GET", .path = CLI_PATH("/api/v1/remotes/%s", remote)};
-    json_t *answer =
-        preview(client, &call, CLI_PATH("the cache of the remote %s", remote), sentences);
-    const json_t *state = json_object_get(answer, "state");
-    int64_t n = json_member_int(state, "tags", 0), bytes = json_member_int(state, "bytes", 0);
-    char size[BYTE_SIZE_TEXT_MAX];
-
-    if (n > 0 || bytes > 0) {
-        byte_size_format((uint64_t)bytes, size);
-        json_array_append_new(sentences, json_sprintf("the cached images of the remote %s will "
-                                                      "also be deleted permanently: %lld tag%s, %s",
-                                                      remote, (long long)n, cli_plural(n), size));
-    }
-    json_decref(answer);
-}
-
-/* Does it give content or history an end, or another one? */
-static bool sets_lifetime(const json_t *change)
-{
-    const char *kind = cli_text(change, "kind"), *key;
-    json_t *after = json_object_get(change, "after"), *value;
-
-    if (strcmp(kind, "untagged") != 0 && strcmp(kind, "history") != 0) {
-        return false;
-    }
-    json_object_foreach(after, key, value)
-    {
-        if (strcmp(key, "repositories") != 0 && strcmp(cli_text(after, key), "forever") != 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Copies above the new number are deleted. What a new pattern had before is not known here. */
-static bool may_lower_copies(const json_t *change)
-{
-    int64_t usual = is(change, "remotes", "change") ? 2 : 3;
-
-    return is(change, "copies", "add") ||
-           (strcmp(cli_text(change, "action"), "change") == 0 &&
-            json_member_int(json_object_get(change, "after"), "copies", usual) <
-                json_member_int(json_object_get(change, "before"), "copies", usual));
-}
-
-bool config_effects_on_content(const struct cli_client *client, const json_t *settings,
-                               const json_t *plan, json_t *sentences)
+bool config_effects_on_tags(const struct cli_client *client, const json_t *settings,
+                            const json_t *plan, json_t *sentences)
 {
     json_t *previews = preview_rules(client, settings, plan), *change;
     bool destroys = false;
@@ -199,20 +151,11 @@ bool config_effects_on_content(const struct cli_client *client, const json_t *se
 
     json_array_foreach(json_object_get(plan, "changes"), i, change)
     {
-        const json_t *after = json_object_get(change, "after");
-
         if (puts_rule(change)) {
             json_t *known = json_array_get(previews, n_rules++);
 
             destroys = removes_tags(client, settings, change, known, sentences) || destroys;
-        } else if (is(change, "remotes", "remove")) {
-            describe_cache(client, cli_text(change, "name"), sentences);
         }
-        /* Other limits of a cache may evict images. */
-        destroys = destroys || sets_lifetime(change) || may_lower_copies(change) ||
-                   is(change, "leases", "change") || is(change, "caches", "change") ||
-                   (is(change, "remotes", "change") &&
-                    json_object_size(json_object_get(after, "keep")) > 0);
     }
     json_decref(previews);
     return destroys;

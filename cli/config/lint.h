@@ -6,20 +6,15 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-/* What can be said about settings without a server. Warnings are about valid settings that let more
- * through than they seem to. */
+/* What can be said about files of settings without a server. */
 
 struct config_files;
 
-/* Parse a pipeline as the API takes it, and append sentences to warnings. ERROR_INVALID. Both are
- * in the words of the API. */
-enum error config_lint_pipeline(const json_t *document, json_t *warnings,
-                                struct reason *why) MUST_USE;
-/* The same for all files, in the new words. CLI_OK, or CLI_USAGE after a message. */
+/* Runs the server's parsers. CLI_OK, or CLI_USAGE after a message. */
+int config_check_files(const struct config_files *files) MUST_USE;
+/* Also checks the repository patterns, and appends the sentences of node/api/config/lint.h to
+ * warnings. `caisson apply` leaves both to the server, which knows what is stored already. */
 int config_lint(const struct config_files *files, json_t *warnings) MUST_USE;
-/* The same for the repository patterns. `caisson apply` leaves these to the server, which knows the
- * patterns that are stored already. */
-int config_lint_patterns(const struct config_files *files, json_t *warnings) MUST_USE;
 
 #define CONFIG_BACKWARD_RISK "a job that runs again can undo a release or a rollback"
 

@@ -571,57 +571,6 @@ static int find(const struct cli_client *client, const char *name, json_t **out,
     return cli_fetch(client, &(struct cli_call){.method = "GET", .path = PATH}, out);
 }
 
-/* The time for untagged manifests that this pattern has ("": the cluster), NULL if it has none; and
- * the shortest and the longest that its repositories may have without it. */
-struct untagged_times {
-    const char *own, *shortest, *longest;
-};
-
-static struct untagged_times untagged_times(const json_t *list, const char *glob)
-{
-    struct untagged_times times = {NULL, NULL, "0s"};
-    bool has_default = false;
-
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const char *other = cli_text(json_array_get(list, i), "repositories");
-        const char *time = cli_text(json_array_get(list, i), "untagged");
-
-        if (strcmp(other, glob) == 0) {
-            times.own = time;
-        } else if (strlen(other) <= strlen(glob)) { /* The longest pattern applies. */
-            has_default = has_default || other[0] == '\0';
-            times.shortest = edit_is_shorter(time, times.shortest) ? time : times.shortest;
-            times.longest = edit_is_shorter(times.longest, time) ? time : times.longest;
-        }
-    }
-    times.longest = has_default ? times.longest : NULL;
-    return times;
-}
-
-static void warn_if_shorter(struct setting_call *call, const char *what, const char *after,
-                            const char *before)
-{
-    if (edit_is_shorter(after, before)) {
-        edit_warn(call, "%s older than %s will be deleted permanently", what, after);
-    }
-}
-
-static void warn_of_times(struct setting_call *call)
-{
-    const json_t *now = json_object_get(call->current, "settings");
-    const json_t *history = json_object_get(now, "history");
-    struct untagged_times times =
-        untagged_times(json_object_get(now, "untagged"), given.glob != NULL ? given.glob : "");
-
-    warn_if_shorter(call, "blobs without a manifest", given.grace, cli_text(now, "lease"));
-    warn_if_shorter(call, "untagged manifests", edit_unset.n > 0 ? times.shortest : given.untagged,
-                    times.own != NULL ? times.own : times.longest);
-    warn_if_shorter(call, "audit trail entries", given.audit, cli_text(history, "audit"));
-    warn_if_shorter(call, "tag history entries", given.tag_history,
-                    cli_text(history, "tag_history"));
-    warn_if_shorter(call, "finished promotions", given.promotions, cli_text(history, "promotions"));
-}
-
 static const struct edit_member members[] = {
     {"lease", "lease", &given.grace, .is_fixed = true},
     {"untagged", "untagged", &given.untagged},
@@ -671,10 +620,8 @@ static int preview_untagged(struct setting_call *call)
                      &preview);
     due = json_object_get(json_object_get(preview, "untagged"), "due");
     if (code == CLI_OK && due != NULL &&
-        (call->args->is_dry_run || call->change.warnings != NULL ||
-         json_member_int(due, "images", 0) > 0)) {
-        call->change.warnings = call->change.warnings != NULL ? call->change.warnings
-                                                              : json_array();
+        (call->args->is_dry_run || json_member_int(due, "images", 0) > 0)) {
+        call->change.warnings = json_array();
         describe_untagged(preview, NAMED_MAX, call->change.warnings);
     }
     json_decref(preview);
@@ -686,7 +633,6 @@ static int prepare(struct setting_call *call)
     int code = edit_apply(call, members);
 
     call->change.call.path = PATH "/settings";
-    warn_of_times(call);
     code = code != CLI_OK ? code : preview_untagged(call);
     if (code == CLI_OK && edit_unset.n > 0) {
         return prepare_unset(call);

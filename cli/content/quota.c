@@ -103,9 +103,7 @@ static const struct edit_member members[] = {
 
 static int prepare(struct setting_call *call)
 {
-    const json_t *current = call->current;
     json_t *body = call->change.call.body;
-    int64_t used = json_member_int(current, "bytes", 0), limit;
     int code = edit_by_pattern(call);
 
     if (code != CLI_OK || call->verb == SETTING_DELETE) {
@@ -119,13 +117,6 @@ static int prepare(struct setting_call *call)
                                    "limits, use `caisson quota delete`");
     }
     cli_add_force(body, given.is_forced);
-    limit = json_member_int(body, "max_bytes", INT64_MAX);
-    if (limit < used && limit < json_member_int(current, "max_bytes", INT64_MAX)) {
-        edit_warn(call,
-                  "%s already contains %s: pushes will be rejected or, in a cache, images will be "
-                  "deleted",
-                  call->name, CLI_SIZE((uint64_t)used));
-    }
     return code;
 }
 

@@ -68,14 +68,11 @@ static int run_list(const struct cli_args *args)
 
 /* --- changing --------------------------------------------------------------------------------- */
 
-/* The copies that the name of the last find() has without a setting of its own. */
-static int64_t inherited;
-
 static int find(const struct cli_client *client, const char *name, json_t **out, uint64_t *seen)
 {
     struct cli_reply reply;
     int code = cli_send(client, &(struct cli_call){.method = "GET", .path = PATH}, &reply);
-    size_t longest = 0, i;
+    size_t i;
     json_t *one;
 
     if (code != CLI_OK) {
@@ -83,16 +80,10 @@ static int find(const struct cli_client *client, const char *name, json_t **out,
     }
     *seen = reply.index;
     *out = name[0] == '\0' ? json_incref(reply.body) : NULL;
-    inherited = json_member_int(reply.body, "copies", 0);
     json_array_foreach(json_object_get(reply.body, "repositories"), i, one)
     {
-        struct bytes glob = json_member_bytes(one, "repositories");
-
-        if (*out == NULL && bytes_equal_string(glob, name)) {
+        if (*out == NULL && strcmp(cli_text(one, "repositories"), name) == 0) {
             *out = json_incref(one);
-        } else if (glob.size > longest && repository_glob_match(glob, bytes_of_string(name))) {
-            longest = glob.size;
-            inherited = json_member_int(one, "copies", 0);
         }
     }
     code = *out == NULL ? cli_filtered_list_check(reply.body) : CLI_OK;
@@ -115,17 +106,14 @@ static int prepare(struct setting_call *call)
         {"write-quorum", "write_quorum", &given.quorum, EDIT_NUMBER},
         {0},
     };
-    int64_t before = json_member_int(call->current, "copies", inherited);
     json_t *body = call->change.call.body;
     int code = edit_by_pattern(call);
 
     if (code != CLI_OK || call->verb == SETTING_DELETE) {
-        edit_warn_of_copies(call, before, inherited);
         return code;
     }
     code = edit_apply(call, members);
     cli_add_force(body, given.is_forced);
-    edit_warn_of_copies(call, before, json_member_int(body, "copies", before));
     call->change.print = call->verb == SETTING_PUT ? print_set : NULL;
     return code;
 }

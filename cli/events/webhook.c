@@ -46,22 +46,6 @@ static void split_at_commas(json_t *body, const char *key)
     json_object_set_new(body, key, list);
 }
 
-/* What waited is sent at once, and after a recovery the receiver may have had it already. */
-static void warn_of_waiting(struct setting_call *call)
-{
-    const json_t *state = json_object_get(call->current, "state");
-
-    if (json_is_true(json_object_get(state, "recovered")) &&
-        json_is_false(json_object_get(call->change.call.body, "paused")) &&
-        strcmp(cli_text(state, "cursor"), cli_text(state, "newest")) != 0) {
-        edit_warn(call,
-                  "The webhook also receives the events that were pending when the cluster was "
-                  "restored or recovered. To skip those that are not sent yet, run `caisson "
-                  "webhook resend %s --after now`.",
-                  call->name);
-    }
-}
-
 static int prepare(struct setting_call *call)
 {
     static const struct edit_member members[] = {
@@ -95,7 +79,6 @@ static int prepare(struct setting_call *call)
     code = edit_apply(call, members);
     split_at_commas(body, "events");
     split_at_commas(body, "repositories");
-    warn_of_waiting(call);
     return code;
 }
 

@@ -215,24 +215,6 @@ static const char delete_usage[] =
     "Example:\n"
     "  caisson pipeline delete shop --dry-run\n";
 
-static json_t *warnings_of(const json_t *pipeline)
-{
-    const json_t *stages = json_object_get(pipeline, "stages");
-    json_t *warnings = json_array();
-
-    for (size_t i = 0; i < json_array_size(stages); i++) {
-        const json_t *stage = json_array_get(stages, i);
-
-        if (strcmp(cli_text(stage, "write"), "promotion-only") == 0) {
-            json_array_append_new(
-                warnings,
-                json_sprintf("no gate will protect %s, and no images will be kept for rollbacks",
-                             cli_text(stage, "repos")));
-        }
-    }
-    return warnings;
-}
-
 static int run_delete(const struct cli_args *args)
 {
     const char *name = args->items[0], *path = CLI_PATH(PATH "/%s", name);
@@ -246,7 +228,6 @@ static int run_delete(const struct cli_args *args)
             .name = name,
             .question = CLI_TEXT_OF("Delete the pipeline %s?", name),
             .done = CLI_TEXT_OF("Deleted the pipeline %s.", name),
-            .warnings = warnings_of(pipeline),
         };
 
         code = cli_change(args, &change);

@@ -6,13 +6,12 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/config/files.h"
-#include "cli/config/lint.h"
-#include "cli/config/people.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/promotion/promotion.h"
 #include "cli/report.h"
 #include "cli/table.h"
+#include "node/api/config/lint.h"
 #include "node/api/forms/form.h"
 
 #include <stdio.h>
@@ -90,7 +89,7 @@ static int run_lint(const struct cli_args *args)
         bool has_kind = json_object_get(written.document, "kind") != NULL;
         field_spelling previous = field_spelling_use(has_kind ? form_pipeline_spelling : NULL);
 
-        error = config_lint_pipeline(document, warnings, &why);
+        error = lint_pipeline(document, warnings, &why);
         field_spelling_use(previous);
     }
     if (error == OK) {
@@ -168,7 +167,7 @@ static void print_applied(const char *name, const json_t *body, long long number
 
 static int run_apply(const struct cli_args *args)
 {
-    json_t *document = read_pipeline(args);
+    json_t *document = read_pipeline(args), *warnings;
     const char *name = cli_text(document, "pipeline");
     struct cli_call call = {.method = "PUT"};
     struct cli_reply reply;
@@ -181,14 +180,12 @@ static int run_apply(const struct cli_args *args)
     if (!args->is_dry_run && !cli_wants_data()) {
         number = number_in_force(args->client, name);
     }
-    call.path = CLI_PATH("/api/v1/pipelines/%s%s", name, args->is_dry_run ? "?dry_run=1" : "");
+    call.path = CLI_PATH("/api/v1/pipelines/%s", name);
     call.body = json_incref(document);
-    if (!args->is_dry_run && !cli_wants_data()) {
-        json_t *warnings = cli_preview_warnings(args->client, &call);
-
-        cli_print_warnings(warnings);
-        json_decref(warnings);
-    }
+    warnings = cli_preview_warnings(args->client, &call);
+    cli_print_warnings(warnings);
+    json_decref(warnings);
+    call.path = CLI_PATH("/api/v1/pipelines/%s%s", name, args->is_dry_run ? "?dry_run=1" : "");
     code = cli_send(args->client, &call, &reply);
     if (code != CLI_OK) {
         json_decref(document);
@@ -199,11 +196,9 @@ static int run_apply(const struct cli_args *args)
     } else if (args->is_dry_run) {
         printf("the document is valid; its revision would be %s\n",
                cli_text(reply.body, "revision"));
-        cli_print_warnings(json_object_get(reply.body, "warnings"));
     } else {
         print_applied(name, reply.body, number);
     }
-    cli_pipeline_check_people(args->client, document);
     code = !args->is_dry_run && strcmp(cli_text(reply.body, "state"), "waiting") == 0 ? CLI_WAITING
                                                                                       : CLI_OK;
     cli_reply_release(&reply);

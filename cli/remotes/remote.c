@@ -290,41 +290,11 @@ static void print_put(const json_t *answer)
     remote_warn_of_logins(answer);
 }
 
-static void warn_of_losses(struct setting_call *call, const json_t *body)
-{
-    const json_t *before = json_object_get(call->current, "keep");
-    const json_t *after = json_object_get(body, "keep");
-    int64_t used = json_member_int(json_object_get(call->current, "state"), "bytes", 0);
-    const char *unused = json_member_string(after, "unused"),
-               *gone = json_member_string(after, "gone");
-
-    if (used == 0) {
-        return;
-    }
-    edit_warn_of_size(call, json_object_get(before, "bytes"), json_object_get(after, "bytes"),
-                      used);
-    edit_warn_of_copies(call, json_member_int(call->current, "copies", 0),
-                        json_member_int(body, "copies", INT64_MAX));
-    if (edit_is_shorter(unused, json_member_string(before, "unused"))) {
-        edit_warn(call, "images that nobody has pulled for %s will be deleted", unused);
-    }
-    if (edit_is_shorter(gone, json_member_string(before, "gone"))) {
-        edit_warn(call, "tags will be removed %s after the upstream registry deletes them", gone);
-    }
-}
-
 static void prepare_delete(struct setting_call *call)
 {
-    const json_t *state = json_object_get(call->current, "state");
-    int64_t tags = json_member_int(state, "tags", 0), bytes = json_member_int(state, "bytes", 0);
-
     call->change.call.timeout_ms = REMOTE_LONG_MS;
     edit_done(call, "%s %s and its images.",
               call->args->spelling == CLI_NEW ? "Deleted the remote" : "removed", call->name);
-    if (tags > 0 || bytes > 0) {
-        edit_warn(call, "its cached images will be deleted permanently: %" PRId64 " tag%s, %s",
-                  tags, cli_plural(tags), CLI_SIZE((uint64_t)bytes));
-    }
 }
 
 static int prepare(struct setting_call *call)
@@ -344,7 +314,6 @@ static int prepare(struct setting_call *call)
     for (size_t i = 0; i < given.set.n && code == CLI_OK; i++) {
         code = set_other(body, given.set.items[i]) ? CLI_OK : CLI_USAGE;
     }
-    warn_of_losses(call, body);
     call->change.print = call->verb == SETTING_PUT && !cli_is_quiet() ? print_put : NULL;
     return code;
 }

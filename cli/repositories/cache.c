@@ -81,9 +81,6 @@ static int prepare(struct setting_call *call)
     cli_add_force(body, given.is_forced);
     edit_done(call, "The cache %s holds at most %s.", call->name,
               CLI_SIZE((uint64_t)json_member_int(body, "max_bytes", 0)));
-    edit_warn_of_size(call, json_object_get(call->current, "max_bytes"),
-                      json_object_get(body, "max_bytes"),
-                      json_member_int(call->current, "bytes", 0));
     if (code == CLI_OK && call->verb == SETTING_CREATE && cli_asks(call->args)) {
         ask_instead_of_force(call);
     }

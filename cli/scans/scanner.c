@@ -108,14 +108,6 @@ static int check_options(const json_t *body)
     return CLI_OK;
 }
 
-static void warn_of_results(struct setting_call *call)
-{
-    edit_warn(call,
-              "All results of %s will be deleted. Gates that rely on them will not pass until "
-              "there are new results.",
-              call->name);
-}
-
 static int prepare(struct setting_call *call)
 {
     static const struct edit_member members[] = {
@@ -135,15 +127,8 @@ static int prepare(struct setting_call *call)
         edit_done(call, "Pulls by %s %s as usage.", call->name,
                   call->verb == SETTING_DELETE ? "count" : "no longer count");
     }
-    if (tool[0] != '\0' &&
-        (call->verb == SETTING_DELETE || (given.tool != NULL && strcmp(given.tool, tool) != 0))) {
-        warn_of_results(call);
-    }
     if (call->verb == SETTING_DELETE) {
         return CLI_OK;
-    }
-    if (tool[0] != '\0' && json_object_get(body, "key") != NULL) {
-        edit_warn(call, "Workers with the current key will no longer be able to submit results.");
     }
     key = json_incref(json_object_get(body, "key"));
     (void)edit_keep(call);

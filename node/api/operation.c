@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "base/memory.h"
 #include "base/text/document.h"
+#include "node/api/config/lint.h"
 #include "node/api/pattern_matches.h"
 #include "node/api/setting_patterns.h"
 #include "node/core/control/batch_pause.h"
@@ -112,6 +113,7 @@ static enum error check_patterns(struct api_call *call)
     enum error error;
     json_t *all;
 
+    lint_for_dry_run(call->exchange, &scope, operation->patterns, call->name, call->body);
     json_decref(run->patterns);
     run->patterns = json_object();
     error = setting_patterns_check(&scope, operation->patterns, call->body, NULL, run->patterns,

@@ -124,9 +124,9 @@ struct api_operation {
     size_t state_size;
     void (*state_release)(void *state); /* Releases what that memory owns. */
 
-    /* Set this to the kind of setting if the body is a setting with repository patterns
-     * (node/api/setting_patterns.h). The patterns are checked before the change, and a
-     * successful response reports what they match. */
+    /* Set this to the kind of setting if the body is a setting. Its repository patterns
+     * (node/api/setting_patterns.h) are checked before the change, and a
+     * successful response reports what they match. A dry run also lints the setting. */
     const char *patterns;
     /* Set this if the body may repeat stored patterns. It returns all settings of that kind as a
      * new list. */

@@ -11,6 +11,7 @@
 #include "store/catalog/access/deny_rules.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/difference/losses.h"
 #include "store/catalog/table.h"
 
 #include <string.h>
@@ -120,7 +121,7 @@ void dry_run_answer(struct exchange *exchange, const json_t *difference, bool mo
 {
     json_t *changes = json_array(), *warnings = json_array(), *change, *answer;
     struct catalog_txn txn;
-    bool sees_all;
+    bool sees_all, destroys = false;
     size_t i;
 
     more = more || json_is_true(json_object_get(difference, "more"));
@@ -133,6 +134,7 @@ void dry_run_answer(struct exchange *exchange, const json_t *difference, bool mo
             continue;
         }
         change = json_copy(change);
+        destroys |= losses_warn(&txn, change, warnings);
         (void)json_object_del(change, "repository");
         (void)json_object_del(change, "is_own");
         json_array_append_new(changes, change);
@@ -142,9 +144,10 @@ void dry_run_answer(struct exchange *exchange, const json_t *difference, bool mo
         deny_rules_warn(&txn, difference, warnings);
     }
     catalog_read_end(&txn);
-    answer = json_pack("{s:o, s:O*, s:o*, s:o*}", "changes", changes, "warnings",
-                       json_array_size(warnings) > 0 ? warnings : NULL, "more",
-                       more ? json_true() : NULL, "waits", waits_taken);
+    answer = json_pack("{s:o, s:O*, s:o*, s:o*, s:o*}", "changes", changes, "warnings",
+                       json_array_size(warnings) > 0 ? warnings : NULL, "destroys",
+                       destroys ? json_true() : NULL, "more", more ? json_true() : NULL, "waits",
+                       waits_taken);
     json_decref(warnings);
     add_fields(answer, exchange->preview);
     exchange_answer_json(exchange, 200, answer);

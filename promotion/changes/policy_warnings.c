@@ -5,6 +5,7 @@
 #include "base/text/name.h"
 #include "promotion/changes/stage_rename.h"
 #include "promotion/pipelines/pipeline_parse.h"
+#include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/receipts/receipt_warnings.h"
 #include "store/catalog/command.h"
@@ -35,6 +36,24 @@ static void warn_of_document(struct catalog_txn *txn, struct bytes name, struct 
     pipeline_release(pipeline);
 }
 
+static void warn_of_deletion(struct catalog_txn *txn, struct bytes name, struct warnings *warnings)
+{
+    struct pipeline *pipeline;
+
+    if (pipeline_name_is_valid(name) && policy_load(txn, name, &pipeline, NULL) == OK) {
+        for (size_t i = 0; i < pipeline->n_stages; i++) {
+            if (pipeline->stages[i].is_promotion_only) {
+                json_array_append_new(warnings->list,
+                                      json_sprintf("no gate will protect " BYTES_FMT
+                                                   ", and no images will be kept for rollbacks",
+                                                   BYTES_ARG(pipeline->stages[i].repos.text)));
+            }
+        }
+        pipeline_release(pipeline);
+    }
+    warn_of_document(txn, name, BYTES_NONE, warnings);
+}
+
 static void warn_of_command(struct catalog_txn *txn, struct bytes command,
                             struct warnings *warnings)
 {
@@ -47,7 +66,7 @@ static void warn_of_command(struct catalog_txn *txn, struct bytes command,
     }
     unpack_start(&in, body);
     if (kind == COMMAND_PIPELINE_DELETE) {
-        warn_of_document(txn, unpack_string(&in, PIPELINE_NAME_MAX), BYTES_NONE, warnings);
+        warn_of_deletion(txn, unpack_string(&in, PIPELINE_NAME_MAX), warnings);
     } else if (kind == COMMAND_PIPELINE_PUT) {
         unpack_array_of(&in, 3);
         name = unpack_string(&in, PIPELINE_NAME_MAX);

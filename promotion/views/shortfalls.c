@@ -179,7 +179,8 @@ json_t *shortfalls_find_refusing_old_workers(struct catalog_txn *txn, struct byt
 /* Not a new password, which is also all that people without rights can try on an account. */
 static bool may_cause_shortfall(const json_t *change)
 {
-    static const char *const kinds[] = {"user", "group", "robot", "trust", "directory", "issuer"};
+    static const char *const kinds[] = {"user",      "group",  "robot",   "trust",
+                                        "directory", "issuer", "pipeline"};
     const json_t *after = json_object_get(change, "after");
 
     if (json_object_size(json_object_get(change, "before")) == 0 && json_object_size(after) == 1 &&
@@ -226,6 +227,18 @@ static json_t *find_places(struct catalog_txn *txn)
     return places;
 }
 
+static bool changes_pipeline(const json_t *difference)
+{
+    const json_t *changes = json_object_get(difference, "changes");
+
+    for (size_t i = 0; i < json_array_size(changes); i++) {
+        if (bytes_equal_string(json_member_bytes(json_array_get(changes, i), "kind"), "pipeline")) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void shortfalls_warn(struct catalog_txn *before, const json_t *difference, json_t *warnings)
 {
     const json_t *after = json_object_get(difference, "shortfalls");
@@ -242,9 +255,10 @@ void shortfalls_warn(struct catalog_txn *before, const json_t *difference, json_
         json_t *place = place_of(shortfall);
 
         if (json_object_get(known, json_string_value(place)) == NULL) {
-            json_array_append_new(warnings, json_sprintf("%s can no longer pass: %s",
-                                                         json_string_value(place),
-                                                         json_member_string(shortfall, "because")));
+            json_array_append_new(
+                warnings, json_sprintf("%s %s pass: %s", json_string_value(place),
+                                       changes_pipeline(difference) ? "cannot" : "can no longer",
+                                       json_member_string(shortfall, "because")));
         }
         json_decref(place);
     }

@@ -385,8 +385,8 @@ enum error issuer_delete(struct api_call *call)
 const struct route routes_issuers[] = {
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/issuers", ACCESS_ADMIN, .view = issuers_view),
     API_ROUTE(HTTP_PUT_, "/api/v1/issuers/{issuer}", ACCESS_ADMIN, .check = subject_check_name,
-              .body = API_BODY_JSON, .state_size = sizeof(struct keys_wait), .change = issuer_put,
-              .waits_for_all = true, .then = fetch_and_answer),
+              .body = API_BODY_JSON, .state_size = sizeof(struct keys_wait), .patterns = "issuers",
+              .change = issuer_put, .waits_for_all = true, .then = fetch_and_answer),
     API_ROUTE(HTTP_DELETE_, "/api/v1/issuers/{issuer}", ACCESS_ADMIN, .change = issuer_delete,
               .waits_for_all = true),
     {0},

@@ -227,7 +227,7 @@ const struct route routes_robots[] = {
               .change = robot_put, .waits_for_all = true, .view = new_key_view, .status = 201),
     API_ROUTE(HTTP_DELETE_, "/api/v1/robots/{robot}", ACCESS_ADMIN, .change = robot_delete),
     API_ROUTE(HTTP_POST_, "/api/v1/robots/{robot}/keys", ACCESS_ADMIN, .check = subject_check_name,
-              .body = API_BODY_OPTIONAL, .state_size = sizeof(struct new_key),
+              .body = API_BODY_OPTIONAL, .state_size = sizeof(struct new_key), .patterns = "robots",
               .change = robot_rotate, .waits_for_all = true, .view = new_key_view, .status = 201),
     {0},
 };

@@ -182,7 +182,7 @@ static void release_body(void *body)
 static void put_continue(struct exchange *exchange)
 {
     static const struct api_operation put = {
-        .reads_first = true, .change = bucket_put, .view = bucket_show};
+        .reads_first = true, .patterns = "buckets", .change = bucket_put, .view = bucket_show};
 
     api_continue(exchange, &put, exchange_data(exchange), NULL);
 }

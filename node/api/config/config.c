@@ -8,6 +8,7 @@
 #include "node/api/bucket/bucket.h"
 #include "node/api/config/config_plan.h"
 #include "node/api/config/kinds.h"
+#include "node/api/config/lint.h"
 #include "node/api/config/unmatched.h"
 #include "node/api/forms/documents.h"
 #include "node/api/forms/form.h"
@@ -15,6 +16,7 @@
 #include "node/api/pattern_matches.h"
 #include "node/api/scans/exception_reach.h"
 #include "node/api/scans/exceptions.h"
+#include "node/api/setting_patterns.h"
 #include "node/api/yaml_write.h"
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
@@ -278,6 +280,12 @@ static enum error make_plan(const struct api_call *call, const json_t *body)
     }
     if (!exchange_is_dry_run(call->exchange)) {
         applying->answer = answer_of(call, settings, &applying->plan);
+    }
+    for (size_t i = 0; i < applying->plan.n; i++) {
+        const struct config_step *step = &applying->plan.steps[i];
+
+        lint_for_dry_run(call->exchange, &(struct pattern_scope){call->txn, settings},
+                         step->kind->name, step->name, step->after);
     }
     return OK;
 }

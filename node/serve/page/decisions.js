@@ -31,6 +31,14 @@ export function sentence(text) {
 }
 
 /**
+ * The warnings in the answer of a dry run.
+ * @param {{warnings?: string[], destroys?: boolean}} trial
+ */
+export function warningLines({warnings = [], destroys}) {
+    return warnings.map((text) => h('p', {class: destroys ? 'bad' : 'wait'}, sentence(text)));
+}
+
+/**
  * Carries out a reader's decision: sends one request, never repeats it automatically, and shows the result. Returns the
  * response's document; undefined if nothing was done.
  * @param {string} method

@@ -1,9 +1,9 @@
 /* People and their rights: administrators see everyone, others only themselves. */
 
 import {address, link} from './addresses.js';
-import {get, optional, part} from './calls.js';
+import {call, get, optional, part} from './calls.js';
 import {choice, field, form} from './controls.js';
-import {act, say, sayWhyNot, showSecret} from './decisions.js';
+import {act, say, sayWhyNot, showSecret, warningLines} from './decisions.js';
 import {buttonWithDialog} from './dialog.js';
 import {h, heading, mark, path, section, sectionWithActions, table} from './elements.js';
 import {code, count, moment} from './formats.js';
@@ -176,13 +176,17 @@ async function makeRobotKey(method, path, body) {
     return made;
 }
 
+function keyLifetime() {
+    return choice('The new key expires', 'expires', [['90d', 'in 90 days'], ['30d', 'in 30 days'], ['365d', 'in a year']]);
+}
+
 function newRobotButton() {
     const owner = field('Owner (the user who is responsible for it)',
         {name: 'person', required: true, value: me.person});
 
-    return addButton('Add a robot', 'Add the robot', [nameField(), owner, grantFields()],
+    return addButton('Add a robot', 'Add the robot', [nameField(), owner, grantFields(), keyLifetime()],
         (fields) => makeRobotKey('PUT', `robots/${part(fields.name)}`,
-            {person: fields.person, bindings: [grantOf(fields)]}));
+            {person: fields.person, bindings: [grantOf(fields)], expires: fields.expires}));
 }
 
 /* --- one of them: #/person/NAME -------------------------------------------------------------------------------- */
@@ -201,10 +205,11 @@ export const person = {
     },
     draw({subject, has_password: hasPassword, grants, deny, group, robot}) {
         const name = nameOf(subject);
-        const change = (kind, grant) => act('POST', `access/subjects/${part(subject)}`, {[kind]: [grant]});
+        const route = `access/subjects/${part(subject)}`;
+        const change = (kind, grant) => act('POST', route, {[kind]: [grant]});
         const revoke = ({actions, repositories}, kind, verb, effect) => removalButton(verb,
             `Change the permissions of ${name}?`, `${name} ${effect}: ${grantText({actions, repositories})}.`,
-            () => change(kind, {actions, repositories}));
+            ['POST', route, {[kind]: [{actions, repositories}]}]);
         const rights = (list, kind, verb, effect) => table(['actions', 'repositories', 'source', 'manage'],
             list.map((grant) => [grant.actions.join(', '), code(grant.repositories), grant.through ?? 'direct',
                 !grant.through && revoke(grant, kind, verb, effect)]));
@@ -215,7 +220,7 @@ export const person = {
                 subject !== 'anonymous' && removalButton(`Remove ${name}`, `Remove ${name}?`,
                     group ? 'Its grants and deny rules no longer apply to its members. This cannot be undone.'
                         : `${name} can no longer log in, and loses all permissions. This cannot be undone.`,
-                    () => removeSubject(subject, name))),
+                    ['DELETE', `${subject === name ? 'users' : 'groups'}/${part(name)}`], '#/people')),
             subject === 'anonymous' && h('p', {}, 'These permissions apply to everyone who is not logged in.'),
             h('p', {}, link(address('audit', '', {actor: name}), `Audit trail of ${name}`)),
             group && memberSection(group),
@@ -233,18 +238,31 @@ export const person = {
     }
 };
 
-/* effect: the sentence that says what will happen. */
-function removalButton(verb, title, effect, action) {
-    return buttonWithDialog(verb, {title, preview: () => h('p', {}, effect), verb, isDestructive: true, action});
+/* effect: the sentence that says what will happen. next: the address to go to afterward. */
+function removalButton(verb, title, effect, [method, route, body], next = '') {
+    return buttonWithDialog(verb, {
+        title,
+        preview: async () => [h('p', {}, effect), warningLines(await call(method, `dry-run/${route}`, body))],
+        verb,
+        isDestructive: true,
+        async action() {
+            const answer = await act(method, route, body);
+
+            if (answer && next) {
+                location.hash = next;
+            }
+            return answer;
+        }
+    });
 }
 
 function memberSection({name, members, outside = []}) {
     /* Not the whole list: others may be changing it at the same moment. */
-    const change = (body) => act('PUT', `groups/${part(name)}`, body);
+    const route = `groups/${part(name)}`;
     const remove = (member) => removalButton('Remove', `Remove ${member} from ${name}?`,
-        `${member} loses the permissions of this group.`, () => change({remove_members: [member]}));
+        `${member} loses the permissions of this group.`, ['PUT', route, {remove_members: [member]}]);
     const add = addButton('Add members', 'Add to the group', [membersField({required: true})],
-        (fields) => change({add_members: namesIn(fields.members)}));
+        (fields) => act('PUT', route, {add_members: namesIn(fields.members)}));
 
     return sectionWithActions('Members', add, members.length > 0
         ? table(['name', 'manage'], members.map((member) => [link(address('person', member), member), remove(member)]))
@@ -256,19 +274,10 @@ function renewalButton(name) {
     return buttonWithDialog('Renew the key', {
         title: `Renew the key of ${name}`,
         fields: [choice('The old keys expire', 'overlap',
-            [['24h', 'in a day'], ['7d', 'in a week'], ['0', 'now']])],
+            [['24h', 'in a day'], ['7d', 'in a week'], ['0', 'now']]), keyLifetime()],
         verb: 'Create a new key',
         action: (fields) => makeRobotKey('POST', `robots/${part(name)}/keys`, fields)
     });
-}
-
-async function removeSubject(subject, name) {
-    const answer = await act('DELETE', `${subject === name ? 'users' : 'groups'}/${part(name)}`);
-
-    if (answer) {
-        location.hash = '#/people';
-    }
-    return answer;
 }
 
 function passwordButton(name) {
@@ -328,7 +337,7 @@ function explanation({allowed, because, grants, way_out: wayOut}) {
 function keyRow(key) {
     return [key.name, keyEnd(key), !key.valid ? 'no longer valid'
         : removalButton('Revoke', `Revoke the key ${key.name}?`, 'Programs that use this key can no longer log in.',
-            () => act('DELETE', `access/keys/${part(key.name)}`))];
+            ['DELETE', `access/keys/${part(key.name)}`])];
 }
 
 function newKeyButton() {

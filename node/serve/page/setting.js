@@ -3,7 +3,7 @@
 import {address, link} from './addresses.js';
 import {call, get, Refusal} from './calls.js';
 import {button, copyable, folded, form} from './controls.js';
-import {act, say, sentence, whyNot} from './decisions.js';
+import {act, say, sentence, warningLines, whyNot} from './decisions.js';
 import {confirmAction} from './dialog.js';
 import {h, heading, onlyThere, path, table} from './elements.js';
 import {bytes, code, count} from './formats.js';
@@ -82,14 +82,13 @@ function reviewSetting(opened, name, wanted) {
             if (changes.length === 0) {
                 throw new Refusal(400, {message: 'nothing would change'});
             }
-            const {waits, warnings = []} = await call('POST', 'dry-run/config', request);
+            const trial = await call('POST', 'dry-run/config', request), {waits} = trial;
 
             return [
                 changes.map((change) => settingDifference(change, changes.length > 1)),
-                !wanted && noun === 'remote' && h('p', {class: 'bad'}, 'Its cached images are deleted with it.'),
                 noun === 'retention' && await retentionPreview(wanted ? {} : {without: name}, wanted),
                 patterns.map(({message, warning}) => h('p', {class: warning ? 'wait' : ''}, message)),
-                warnings.map((text) => h('p', {class: 'wait'}, sentence(text))),
+                warningLines(trial),
                 waits && h('p', {class: 'wait'}, `This change needs approval in the pipeline ${waits.pipeline}.`)
             ];
         },

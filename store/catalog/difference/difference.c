@@ -8,6 +8,7 @@
 #include "store/catalog/catalog_state.h"
 #include "store/catalog/command.h"
 #include "store/catalog/difference/events.h"
+#include "store/catalog/difference/losses.h"
 #include "store/catalog/difference/part.h"
 #include "store/catalog/difference/records.h"
 #include "store/catalog/table.h"
@@ -226,6 +227,7 @@ json_t *difference_of_command(const struct command_context *context, enum comman
     set_if(difference, "more", !gather(context, kind, objects));
     json_object_foreach(objects, key, object)
     {
+        losses_note(context->txn, object);
         if (finish(object)) {
             json_array_append(changes, object);
         }

@@ -19,7 +19,7 @@
  *
  * before and after have the members that differ. Two further members say who may see a change,
  * beside the readers of the audit trail: "repository", whoever may use that; "is_own", the
- * actor. */
+ * actor. The member "whole" is for store/catalog/difference/losses.h. */
 json_t *difference_of_command(const struct command_context *context, enum command_kind kind);
 
 #endif

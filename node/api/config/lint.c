@@ -1,0 +1,275 @@
+#include "node/api/config/lint.h"
+
+#include "base/clock.h"
+#include "base/json.h"
+#include "base/nearest.h"
+#include "base/text/field_name.h"
+#include "node/api/forms/form.h"
+#include "node/api/promotion/zone_rules.h"
+#include "node/api/setting_patterns.h"
+#include "node/http/dry_run.h"
+#include "promotion/gates/approvals.h"
+#include "promotion/gates/gate_kinds.h"
+#include "promotion/pipelines/pipeline_parse.h"
+#include "promotion/policy/pipeline.h"
+#include "promotion/policy/stage_sources.h"
+#include "store/catalog/access/account_name.h"
+#include "store/catalog/access/groups.h"
+#include "store/catalog/access/users.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define WARN(warnings, ...) json_array_append_new(warnings, json_sprintf(__VA_ARGS__))
+#define MONTHS_MAX          24
+
+/* --- pipelines -------------------------------------------------------------------------------- */
+
+static void warn_rules(const struct stage *stage, const struct gate *gate, json_t *warnings)
+{
+    for (size_t i = 0; i < gate->n_parts; i++) {
+        warn_rules(stage, &gate->parts[i], warnings);
+    }
+    if (approvals_may_count_twice(gate, gate)) {
+        WARN(warnings,
+             "stage %s, gate %s: one person can satisfy several of its rules; set distinct: true, "
+             "or distinct: false if this is intended",
+             stage->name, gate->id);
+    }
+}
+
+/* Compare the gate with the gates before it. */
+static void warn_shared_approvals(const struct stage *stage, const struct gate *gate,
+                                  json_t *warnings)
+{
+    for (const struct gate *other = stage->gates; other < gate; other++) {
+        if (approvals_may_count_twice(other, gate)) {
+            WARN(warnings,
+                 "stage %s, gates %s and %s: one person can satisfy both; put their rules into one "
+                 "gate with distinct: true, or set distinct: false if this is intended",
+                 stage->name, other->id, gate->id);
+            return;
+        }
+    }
+}
+
+static void warn_stage(const struct pipeline *pipeline, const struct stage *stage, json_t *warnings)
+{
+    bool has_people = false;
+    size_t i;
+
+    for (i = 0; i < stage->n_gates; i++) {
+        const struct gate *gate = &stage->gates[i];
+
+        has_people = has_people || strcmp(gate_type_name(gate), "approvals") == 0;
+        warn_rules(stage, gate, warnings);
+        warn_shared_approvals(stage, gate, warnings);
+        if (gate->mode != GATE_ENFORCE) {
+            WARN(warnings, "stage %s, gate %s: its mode does not block promotions", stage->name,
+                 gate->id);
+        }
+        if (gate->is_mandatory && gate->mode != GATE_ENFORCE) {
+            WARN(warnings, "stage %s, gate %s: mandatory, but its mode does not block promotions",
+                 stage->name, gate->id);
+        }
+    }
+    if (stage->from != NULL && stage_is_final(pipeline, stage) && !has_people) {
+        WARN(warnings, "stage %s is the final stage, but requires no approval", stage->name);
+    }
+    if (stage->from != NULL && !stage->is_promotion_only) {
+        WARN(warnings, "stage %s also accepts pushes, because write is open", stage->name);
+    }
+}
+
+/* Warn of each "until" and "notAfter" at any depth that has passed. */
+static void warn_times(const json_t *value, const char *place, json_t *warnings)
+{
+    size_t i;
+    json_t *member;
+    const char *key;
+    char inner[300];
+
+    json_object_foreach((json_t *)(uintptr_t)value, key, member)
+    {
+        const char *text = json_string_value(member);
+        uint64_t until;
+
+        if (text != NULL && (strcmp(key, "until") == 0 || strcmp(key, "notAfter") == 0) &&
+            clock_parse(bytes_of_string(text), &until) == OK && until <= clock_wall_ms()) {
+            WARN(warnings, "%s: \"%s\": %s is in the past", place, field_name(key), text);
+        }
+        snprintf(inner, sizeof inner, "%.200s%s%.64s", place, place[0] != '\0' ? "." : "", key);
+        warn_times(member, inner, warnings);
+    }
+    json_array_foreach((json_t *)(uintptr_t)value, i, member)
+    {
+        const char *name = json_member_string(member, "name");
+
+        name = name != NULL ? name : json_member_string(member, "id");
+        name = name != NULL ? name : json_member_string(member, "cve");
+        snprintf(inner, sizeof inner, "%.200s.%.64s", place, name != NULL ? name : "");
+        warn_times(member, name != NULL ? inner : place, warnings);
+    }
+}
+
+enum error lint_pipeline(const json_t *document, json_t *warnings, struct reason *why)
+{
+    json_t *with_zones = json_deep_copy(document);
+    struct pipeline *pipeline = NULL;
+    struct buffer text;
+    enum error error = zone_rules_add(with_zones, why);
+
+    buffer_init(&text, (size_t)PIPELINE_SIZE_MAX * 6);
+    json_write(&text, with_zones);
+    error = error != OK ? error : pipeline_parse(buffer_view(&text), BYTES_NONE, &pipeline, why);
+    error = error != OK ? error : pipeline_check_keys(pipeline, why);
+    if (error == OK) {
+        warn_times(document, "", warnings);
+        if (pipeline->changes.min == 1) {
+            WARN(warnings, "changes: the author's own vote counts, so one listed administrator can "
+                           "change the pipeline alone; set min to 2 or more");
+        }
+        for (size_t i = 0; i < pipeline->n_stages; i++) {
+            warn_stage(pipeline, &pipeline->stages[i], warnings);
+        }
+    }
+    pipeline_release(pipeline);
+    buffer_release(&text);
+    json_decref(with_zones);
+    return error;
+}
+
+/* --- people ----------------------------------------------------------------------------------- */
+
+static bool is_in_files(const json_t *files, const char *kind, struct bytes name)
+{
+    const json_t *list = json_object_get(files, kind);
+
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (bytes_equal(json_member_bytes(json_array_get(list, i), "name"), name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Robots and trust rules are users too. */
+static bool is_user(const struct pattern_scope *scope, struct bytes name)
+{
+    return catalog_user(scope->txn, name, &(struct user_record){0}) == OK ||
+           is_in_files(scope->files, "users", name) || is_in_files(scope->files, "robots", name) ||
+           is_in_files(scope->files, "trust", name);
+}
+
+static void warn_of_subject(const struct pattern_scope *scope, const char *place, const char *text,
+                            json_t *warnings)
+{
+    struct bytes name = bytes_of_string(text);
+    char here[ACCOUNT_NAME_PLAIN_MAX + 1];
+
+    if (bytes_starts_with(name, BYTES_LITERAL(SUBJECT_GROUP))) {
+        name = bytes_slice(name, strlen(SUBJECT_GROUP), name.size);
+        if (catalog_group(scope->txn, name, &(struct group_record){0}) != OK &&
+            !is_in_files(scope->files, "groups", name)) {
+            WARN(warnings, "%s names '%s', but there is no such group", place, text);
+        }
+    } else if (!is_user(scope, name)) {
+        bool is_here;
+
+        (void)account_name_from_outside(name, here);
+        is_here = is_user(scope, bytes_of_string(here));
+        WARN(warnings, "%s names '%s', but there is no such user%s%s", place, text,
+             is_here ? ": write " : "", is_here ? here : "");
+    }
+}
+
+/* place: the key whose texts are users and groups; NULL: the value is not below such a key. */
+static void warn_of_people(const struct pattern_scope *scope, const json_t *value,
+                           const char *place, json_t *warnings)
+{
+    static const char *const keys[] = {"groups", "users", "reporter", "reporters", NULL};
+    const char *key;
+    json_t *member;
+    size_t i;
+
+    if (place != NULL && json_is_string(value)) {
+        warn_of_subject(scope, place, json_string_value(value), warnings);
+    }
+    json_object_foreach((json_t *)(uintptr_t)value, key, member)
+    {
+        warn_of_people(scope, member, place == NULL && name_is_listed(key, keys) ? key : place,
+                       warnings);
+    }
+    json_array_foreach(value, i, member)
+    {
+        warn_of_people(scope, member, place, warnings);
+    }
+}
+
+/* --- months ----------------------------------------------------------------------------------- */
+
+/* How long something is kept, which is usually weeks or more. */
+static const struct long_term {
+    const char *kind, *object, *member, *spelled;
+} long_terms[] = {
+    {"retention", "keep", "within"}, {"retention", "keep", "pulled"},
+    {"retention", NULL, "undo"},     {"remotes", "keep", "unused"},
+    {"remotes", "keep", "gone"},     {"buckets", NULL, "keep_deleted"},
+    {"issuers", NULL, "lapse"},      {"robots", NULL, "expires"},
+    {"untagged", NULL, "untagged"},  {"untagged", NULL, "kept", "untagged"},
+};
+
+static void warn_of_months(const struct long_term *term, const json_t *setting, json_t *warnings)
+{
+    const char *text = json_member_string(
+        term->object != NULL ? json_object_get(setting, term->object) : setting, term->member);
+    char *unit = NULL;
+    unsigned long count = text != NULL ? strtoul(text, &unit, 10) : 0;
+    const char *plural = count == 1 ? "" : "s";
+
+    if (count > 0 && count <= MONTHS_MAX && strcmp(unit, "m") == 0) {
+        WARN(warnings, "%s: %s means %lu minute%s; for %lu month%s, write %lud",
+             term->spelled != NULL ? term->spelled : term->member, text, count, plural, count,
+             plural, count * 30);
+    }
+}
+
+/* --- any setting ------------------------------------------------------------------------------ */
+
+void lint_setting(const struct pattern_scope *scope, const char *kind, struct bytes name,
+                  const json_t *setting, json_t *warnings)
+{
+    field_spelling previous = field_spelling_use(form_pipeline_spelling);
+    json_t *own = json_array();
+    struct reason why;
+
+    if (strcmp(kind, "pipelines") == 0 && lint_pipeline(setting, own, &why) == OK &&
+        scope->txn != NULL) {
+        warn_of_people(scope, setting, NULL, own);
+    }
+    for (size_t i = 0; i < sizeof long_terms / sizeof long_terms[0]; i++) {
+        if (strcmp(kind, long_terms[i].kind) == 0) {
+            warn_of_months(&long_terms[i], setting, own);
+        }
+    }
+    for (size_t i = 0; i < json_array_size(own); i++) {
+        WARN(warnings, "warning: %s%s" BYTES_FMT ", %s", form_kind_find(kind)->noun,
+             name.size > 0 ? " " : "", BYTES_ARG(name), json_string_value(json_array_get(own, i)));
+    }
+    json_decref(own);
+    field_spelling_use(previous);
+}
+
+void lint_for_dry_run(struct exchange *exchange, const struct pattern_scope *scope,
+                      const char *kind, struct bytes name, const json_t *setting)
+{
+    if (exchange_is_dry_run(exchange)) {
+        json_t *fields = json_pack("{s:[]}", "warnings");
+
+        lint_setting(scope, kind, name.size > 0 ? name : json_member_bytes(setting, "repositories"),
+                     setting, json_object_get(fields, "warnings"));
+        dry_run_add(exchange, fields);
+        json_decref(fields);
+    }
+}

@@ -1,0 +1,26 @@
+#ifndef NODE_API_CONFIG_LINT_H
+#define NODE_API_CONFIG_LINT_H
+
+#include "base/bytes.h"
+#include "base/error.h"
+
+#include <jansson.h>
+
+/* Warnings about valid settings that probably do not say what their author meant. Dry runs and
+ * `caisson config lint` share them. Settings are in the words of the API. */
+
+struct exchange;
+struct pattern_scope;
+
+/* Parses a pipeline, and appends sentences to warnings. ERROR_INVALID. */
+enum error lint_pipeline(const json_t *document, json_t *warnings, struct reason *why) MUST_USE;
+/* Appends the sentences about a setting, each with its kind and name. kind is a list of
+ * node/api/config/kinds.h; other kinds and invalid settings have no warnings. Only a scope with a
+ * catalog can tell whether users and groups exist. */
+void lint_setting(const struct pattern_scope *scope, const char *kind, struct bytes name,
+                  const json_t *setting, json_t *warnings);
+/* In a dry run, adds those sentences to the answer. */
+void lint_for_dry_run(struct exchange *exchange, const struct pattern_scope *scope,
+                      const char *kind, struct bytes name, const json_t *setting);
+
+#endif
