@@ -4525,6 +4525,7 @@ paths:
       parameters:
         - {name: q, in: query, description: Only those with this text in their name, schema: {type: string}}
         - {name: repositories, in: query, description: 'Only those that match this pattern, or the one with this name', schema: {type: string}}
+        - {name: without, in: query, description: Leave out the repository with this name, schema: {type: string}}
         - {name: stage, in: query, description: Only repositories in this stage. Requires pipeline, schema: {type: string}}
         - {name: pipeline, in: query, description: The stage's pipeline, schema: {type: string}}
         - {name: folder, in: query, description: "Only repositories directly in this folder, such as dev/shop, or / for the top level. Deeper repositories are summarized in folders, which are listed first and count toward n", schema: {type: string}}
@@ -7168,6 +7169,7 @@ components:
             fixed: {$ref: '#/components/schemas/ChangedVulnerabilities'}
             found: {$ref: '#/components/schemas/ChangedVulnerabilities'}
             unknown: {type: string, nullable: true, description: 'Why added or fixed is null. Null if there is nothing to compare, as for a chart'}
+            has_scanners: {type: boolean, description: Whether the cluster has a scanner. Only if added is null}
         packages:
           type: object
           description: Only for one service. Each entry has a name, and the lists of versions before and after

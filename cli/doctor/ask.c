@@ -29,6 +29,14 @@ void findings_unanswered(const char *path, const struct cli_reply *reply, struct
     findings_mark_skipped(out);
 }
 
+/* Other answers use "is_complete" for a count that is only a lower bound. */
+static bool is_cut_by_permissions(const json_t *answer)
+{
+    return json_is_false(json_object_get(answer, "is_complete")) &&
+           (json_object_get(answer, "read_only") != NULL ||
+            json_object_get(answer, "holds") != NULL || json_object_get(answer, "quotas") != NULL);
+}
+
 bool findings_ask(const struct cli_client *client, const char *path,
                   void (*find)(const json_t *answer, struct findings *out), struct findings *out)
 {
@@ -39,6 +47,14 @@ bool findings_ask(const struct cli_client *client, const char *path,
     (void)parallel_await_turn();
     if (is_answered) {
         find(reply.body, out);
+        if (is_cut_by_permissions(reply.body)) {
+            findings_add(
+                out, FINDING_SOON, "checks",
+                "GET %s left entries out, because checking your permissions would take too "
+                "long: ask an administrator",
+                path);
+            findings_mark_skipped(out);
+        }
     } else {
         findings_unanswered(path, &reply, out);
     }

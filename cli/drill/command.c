@@ -27,6 +27,8 @@
 #include "cli/output.h"
 #include "cli/own_keys.h"
 #include "cli/report.h"
+#include "cli/repositories/repositories.h"
+#include "cli/search_path.h"
 #include "node/core/peers/admin_route.h"
 #include "node/core/peers/node_name.h"
 #include "store/catalog/name.h"
@@ -169,6 +171,7 @@ static enum error read_standby_limits(struct drill_command *drill, struct reason
 /* The kinds must have been read. */
 static enum error read_options(struct drill_command *drill, struct reason *why)
 {
+    char hook[PATH_MAX];
     uint64_t n = wants(drill, DRILL_ZONE) ? 2 * DRILL_LOCAL_ZONES : 3;
     enum error error = read_time(given.hold, 3000, &drill->setup.hold_ms, why);
 
@@ -194,11 +197,17 @@ static enum error read_options(struct drill_command *drill, struct reason *why)
     if (error == OK && given.is_local + (given.hook != NULL) + (given.directory != NULL) > 1) {
         error = fail(why, ERROR_INVALID, "--hook, --cluster-dir and --local cannot be combined");
     }
+    if (error == OK && given.hook != NULL && !search_path_find(given.hook, hook)) {
+        error =
+            fail(why, ERROR_INVALID,
+                 "the hook %s is not an executable file: check its path, and run chmod +x on it",
+                 given.hook);
+    }
     drill->setup.zone = given.zone;
     if (error == OK && given.zone != NULL && !wants(drill, DRILL_ZONE)) {
         error = fail(why, ERROR_INVALID, "--zone is only for `caisson drill run zone`");
     }
-    drill->setup.repository = given.repository == NULL ? "caisson/drill" : given.repository;
+    drill->setup.repository = given.repository == NULL ? CLI_DRILL_REPOSITORY : given.repository;
     if (error == OK && !repository_name_is_valid(bytes_of_string(drill->setup.repository))) {
         error = fail(why, ERROR_INVALID, "'%s' is not a valid repository name",
                      drill->setup.repository);

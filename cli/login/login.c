@@ -18,6 +18,7 @@
 #include "cli/prompt.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
+#include "cli/search_path.h"
 #include "cli/server.h"
 #include "store/catalog/access/keys.h"
 
@@ -26,23 +27,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-
-static bool helper_is_installed(void)
-{
-    const char *path = getenv("PATH");
-    char file[PATH_MAX];
-
-    while (path != NULL && path[0] != '\0') {
-        size_t size = strcspn(path, ":");
-
-        snprintf(file, sizeof file, "%.*s/docker-credential-" HELPER_NAME, (int)size, path);
-        if (access(file, X_OK) == 0) {
-            return true;
-        }
-        path += size + (path[size] == ':');
-    }
-    return false;
-}
 
 static const char *const login_usage =
     "Usage: caisson login [HOST] [OPTIONS]\n"
@@ -220,12 +204,15 @@ static json_t *new_key_request(void)
 static int get_key(struct login *login, json_t **out)
 {
     const struct cli_call call = {.method = "POST", .path = LOGIN_KEYS, .body = new_key_request()};
-    int code = cli_fetch(&login->client, &call, out);
+    struct cli_reply reply;
+    int code = cli_send(&login->client, &call, &reply);
 
-    if (code == CLI_NO_QUORUM) {
+    if (reply.status == 503) {
         cli_note("a login needs a quorum; commands that work without one, such as `caisson site "
                  "take-over`, accept --user instead");
     }
+    *out = json_incref(reply.body);
+    cli_reply_release(&reply);
     return code;
 }
 
@@ -292,7 +279,8 @@ static int hand_out(const char *host, const struct own_key *key)
 {
     const char *named = cli_variable("CAISSON_URL");
     char *preferred = own_key_host(named != NULL ? named : host);
-    bool is_stored = given.is_stored || !helper_is_installed();
+    char helper[PATH_MAX];
+    bool is_stored = given.is_stored || !search_path_find("docker-credential-" HELPER_NAME, helper);
     int own = own_key_put(host, key, given.is_job), code;
 
     /* Jobs may have no home to write to, and name their server anyway. */

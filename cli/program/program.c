@@ -40,6 +40,7 @@ const struct cli_command cli_program_commands[] = {
      "Installing Caisson also installs these scripts for each shell.\n"
      "\n"
      "Example:\n"
+     "  mkdir -p ~/.local/share/bash-completion/completions\n"
      "  caisson completion bash > ~/.local/share/bash-completion/completions/caisson\n",
      CLI_ACTION(run_completion, {1, 1, "specify the shell: bash, zsh or fish"},
                 .is_standalone = true, .has_no_results = true)},

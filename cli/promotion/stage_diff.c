@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define COMMIT_SHORT  7
 #define REASONS_SHOWN 5 /* The most reasons to print for unknown vulnerabilities. */
@@ -167,6 +168,15 @@ static void print_notes(const json_t *rows)
     }
 }
 
+/* Without scanners, that an image is not scanned is no news. */
+static bool is_hidden(const json_t *vulnerabilities)
+{
+    return isatty(STDOUT_FILENO) == 1 &&
+           json_is_false(json_object_get(vulnerabilities, "has_scanners")) &&
+           bytes_ends_with(json_member_bytes(vulnerabilities, "unknown"),
+                           BYTES_LITERAL(" is not scanned"));
+}
+
 static void print_reasons(const json_t *rows)
 {
     const json_t *row;
@@ -174,9 +184,10 @@ static void print_reasons(const json_t *rows)
 
     json_array_foreach(rows, i, row)
     {
-        const char *reason = cli_text(json_object_get(row, "vulnerabilities"), "unknown");
+        const json_t *vulnerabilities = json_object_get(row, "vulnerabilities");
+        const char *reason = cli_text(vulnerabilities, "unknown");
 
-        if (reason[0] != '\0' && ++n <= REASONS_SHOWN) {
+        if (reason[0] != '\0' && !is_hidden(vulnerabilities) && ++n <= REASONS_SHOWN) {
             cli_line("vulnerabilities are unknown for %s: %s", cli_text(row, "name"), reason);
         }
     }

@@ -44,8 +44,11 @@ int cli_tag_read(const struct cli_client *client, const char *text, struct cli_i
 
 int cli_repositories_fetch(const struct cli_client *client, const char *pattern, json_t **out)
 {
+    bool hides_drill = pattern[0] == '\0' && isatty(STDOUT_FILENO) == 1 && !cli_wants_data();
     const struct cli_call call = {
-        .method = "GET", .path = CLI_PATH("/api/v1/repositories?repositories=%s", pattern)};
+        .method = "GET",
+        .path = CLI_PATH("/api/v1/repositories?repositories=%s&without=%s", pattern,
+                         hides_drill ? CLI_DRILL_REPOSITORY : "")};
     int code = cli_fetch(client, &call, out);
 
     return code == CLI_OK && pattern[0] != '\0' && json_object_get(*out, "pattern") == NULL

@@ -20,8 +20,11 @@ struct cli_table;
 int cli_repository_read(const struct cli_client *client, const char *text,
                         struct cli_image *out) MUST_USE;
 int cli_tag_read(const struct cli_client *client, const char *text, struct cli_image *out) MUST_USE;
-/* The list of the repositories that match a pattern ("": all). The caller releases it in any case.
- */
+
+#define CLI_DRILL_REPOSITORY "caisson/drill"
+
+/* The list of the repositories that match a pattern. "" means all, except that a table at a
+ * terminal leaves out CLI_DRILL_REPOSITORY. The caller releases the list in any case. */
 int cli_repositories_fetch(const struct cli_client *client, const char *pattern,
                            json_t **out) MUST_USE;
 /* The same for the one entry that this name stands for. */

@@ -7,6 +7,7 @@
 #include "base/durable.h"
 #include "base/error.h"
 #include "cli/quantity.h"
+#include "cli/search_path.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -45,32 +46,6 @@ struct run {
 };
 
 /* --- starting --------------------------------------------------------------------------------- */
-
-static bool is_program(const char *path)
-{
-    struct stat status;
-
-    return stat(path, &status) == 0 && S_ISREG(status.st_mode) && access(path, X_OK) == 0;
-}
-
-bool sandbox_find(const char *program, char path[PATH_MAX])
-{
-    const char *folders = getenv("PATH");
-
-    if (strchr(program, '/') != NULL) {
-        return realpath(program, path) != NULL && is_program(path);
-    }
-    while (folders != NULL && folders[0] != '\0') {
-        size_t size = strcspn(folders, ":");
-
-        if (snprintf(path, PATH_MAX, "%.*s/%s", (int)size, folders, program) < PATH_MAX &&
-            is_program(path)) {
-            return true;
-        }
-        folders += size + (folders[size] == ':');
-    }
-    return false;
-}
 
 static void add_all(struct run *run, const char *const *arguments)
 {
@@ -386,7 +361,7 @@ enum error sandbox_run(const struct sandbox_call *call, struct buffer *output, s
     enum error error;
 
     buffer_init(output, (size_t)run.limits.output);
-    if (!sandbox_find("bwrap", bubblewrap)) {
+    if (!search_path_find("bwrap", bubblewrap)) {
         return fail(why, ERROR_UNSUPPORTED,
                     "%s runs in a sandbox, and bwrap is not installed: apt install bubblewrap",
                     call->name);

@@ -45,9 +45,6 @@ struct sandbox_call {
     uint64_t start_ms; /* The monotonic time from which limits.time_ms counts; 0: now. */
 };
 
-/* Find a program by its path, or by its name in PATH. */
-bool sandbox_find(const char *program, char path[PATH_MAX]);
-
 /* Run it to its end. Initializes output, which gets its stdout; the caller releases that in any
  * case. ERROR_TIMEOUT, ERROR_TOO_LARGE: it was killed. ERROR_IO: it failed, and why
  * has its last line, which is text from outside. ERROR_UNSUPPORTED: no sandbox can be made here. */

@@ -11,6 +11,7 @@
 #include "cli/scans/languages.h"
 #include "cli/scans/package_list.h"
 #include "cli/scans/sandbox.h"
+#include "cli/search_path.h"
 #include "promotion/evidence/scan_gaps.h"
 #include "promotion/evidence/scan_result.h"
 
@@ -316,7 +317,7 @@ enum error tool_open(struct tool *tool, const char *name, const char *program,
     }
     tool->name = tool->driver->name;
     tool->uri = tool->driver->uri;
-    if (!sandbox_find(program != NULL ? program : name, tool->program)) {
+    if (!search_path_find(program != NULL ? program : name, tool->program)) {
         return program != NULL
                    ? fail(why, ERROR_NOT_FOUND, "there is no program %.300s", program)
                    : fail(why, ERROR_NOT_FOUND,

@@ -209,7 +209,8 @@ enum error grants_take(struct grant_list *list, const struct grant_list *less, s
         unsigned mark = less->items[i].grant & GRANT_DENIES;
 
         if (!remove_actions(list, glob, actions, mark) &&
-            !remove_actions(list, glob, actions, GRANT_DENIES)) {
+            !remove_actions(list, glob, actions, GRANT_DENIES) &&
+            !((actions & ACTION_PUSH) != 0 && remove_actions(list, glob, ACTIONS_PUSH, mark))) {
             return fail(why, ERROR_NOT_FOUND,
                         "there is no such %s with exactly the pattern " BYTES_FMT
                         ": see caisson access list",

@@ -15,16 +15,15 @@
  * the same state changes must depend on catalog_level() (docs/decisions/0009-levels.md). Its texts
  * quote names whole; gate_finish() ends those that do not fit.
  *
- * The texts of decide() are stored, so never reword them in place. To change what users see, add a
- * row to promotion/wording/remedy_wordings.c. The errors of parse() are not stored, and may be
- * reworded.
+ * The texts of decide() are stored, so never reword them. The errors of parse() are not stored, and
+ * may be reworded.
  *
  * To add a kind:
  *   1. write its file here; age.c is a short example. Set .level to one more than the newest folder
  *      of tests/released/: pipelines may use the kind once every member of the cluster knows it;
- *   2. add it to the list below;
+ *   2. add it to the list below, to gates.js of the web UI, and to topics.c of the help;
  *   3. if decide() reads a table that is in idle[] of promotion/lifecycle/watch.c, remove it there,
- * so that its changes wake waiting promotions;
+ *      so that its changes wake waiting promotions;
  *   4. test it in tests/unit/gates/promotion_gates.c, give it a row in promotion_gate_evidence.c
  *      there, and describe it in docs/reference/gates.md.
  *

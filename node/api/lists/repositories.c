@@ -45,7 +45,7 @@ struct listing {
     struct catalog_txn *txn;
     const struct stage *stage; /* Only its repositories; NULL: all. */
     struct pipeline *latest;   /* For repository_stage(). */
-    struct bytes glob;
+    struct bytes glob, without;
     struct bytes kind;   /* Empty: all. */
     struct bytes folder; /* Without a '/' at its end; empty: the top. */
     bool has_folders;
@@ -165,7 +165,7 @@ static bool is_wanted(const struct listing *listing, struct bytes name)
     struct digest digest;
 
     return is_in_folder(name, listing->folder) && text_contains(name, listing->page.q) &&
-           repository_glob_match(listing->glob, name) &&
+           repository_glob_match(listing->glob, name) && !bytes_equal(name, listing->without) &&
            (listing->stage == NULL ||
             repository_pattern_match(&listing->stage->repos, name, &capture)) &&
            access_view_may(&listing->access, ACTION_PULL, name) &&
@@ -323,6 +323,7 @@ static enum error read_filters(struct api_call *call, struct listing *listing)
     listing->folder =
         bytes_slice(folder, 0, folder.size - bytes_ends_with(folder, BYTES_LITERAL("/")));
     listing->kind = kind;
+    listing->without = api_query(call, "without");
     if (listing->folder.size > 0 && !repository_name_is_valid(listing->folder)) {
         return fail(call->why, ERROR_INVALID,
                     "folder must be the first parts of a repository's name, or / for the top");

@@ -1,10 +1,10 @@
 /* The retention job: on the leader, a periodic job that removes the tags which retention rules and
- * expiries no longer keep. It belongs to the first worker. While a search runs, the pool owns the
- * plan and the chosen tags; other threads use only the fields under the lock.
+ * expiries no longer keep. It belongs to the first worker. While a search runs, its thread owns
+ * the plan and the chosen tags; other threads use only the fields under the lock.
  *
  * One step after another, with a pause for the log entries of others:
  *
- *   WAITING --a rule changed, or a pass is due--> SEARCHING (in the pool) --tags to remove-->
+ *   WAITING --a rule changed, or a pass is due--> SEARCHING (in the background) --tags to remove-->
  *   PROPOSING (a few at a time) --> SEARCHING (at the next rule of the next repository) ... WAITING
  *
  * Expired tags are proposed in between. A pass that fails starts again later. */
@@ -12,6 +12,7 @@
 #include "node/content/upkeep/retention_job.h"
 
 #include "base/assert.h"
+#include "base/background.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
@@ -56,7 +57,7 @@ struct chosen {
 struct retention_job {
     struct worker *worker;
     struct periodic job;
-    uv_work_t work;
+    struct background_job search;
     struct periodic_proposal propose;
     struct retention_plan plan;
     struct chosen *chosen; /* The tags that the plan's rule removes. */
@@ -163,9 +164,9 @@ static bool choose(void *data, struct bytes tag, const struct digest *digest)
     return true;
 }
 
-static void search_work(uv_work_t *work)
+static void search_run(struct background_job *search)
 {
-    struct retention_job *retention = container_of(work, struct retention_job, work);
+    struct retention_job *retention = container_of(search, struct retention_job, search);
     struct catalog_txn txn;
 
     catalog_read(retention->worker->catalog, &txn);
@@ -174,11 +175,10 @@ static void search_work(uv_work_t *work)
     catalog_read_end(&txn);
 }
 
-static void search_done(uv_work_t *work, int status)
+static void search_done(struct background_job *search)
 {
-    struct retention_job *retention = container_of(work, struct retention_job, work);
+    struct retention_job *retention = container_of(search, struct retention_job, search);
 
-    (void)status;
     periodic_end(&retention->job);
     if (!retention->is_found) {
         pass_end(retention, true);
@@ -188,6 +188,8 @@ static void search_done(uv_work_t *work, int status)
 
 static void search_start(struct retention_job *retention)
 {
+    bool is_taken;
+
     if (retention->is_cut && retention->removed_of_part > 0) {
         retention_plan_resume(&retention->plan);
     }
@@ -197,7 +199,10 @@ static void search_start(struct retention_job *retention)
     retention->by_ms = deletion_time_ms(retention->worker);
     retention->plan.is_automatic = !has_request(retention);
     periodic_begin(&retention->job);
-    CHECK(uv_queue_work(&retention->worker->loop, &retention->work, search_work, search_done) == 0);
+    retention->search =
+        (struct background_job){.client = BACKGROUND_NODE, .run = search_run, .done = search_done};
+    is_taken = background_start(&retention->worker->mailbox, &retention->search);
+    CHECK(is_taken);
 }
 
 /* --- proposing -------------------------------------------------------------------------------- */

@@ -10,6 +10,7 @@ import {DESCRIPTION_LABEL} from './repository.js';
 import {versionLines} from './versions.js';
 import {me} from './visit.js';
 
+const DRILL_REPOSITORY = 'caisson/drill'; /* A search, or the address of its folder, still finds it. */
 const BROWSE_TABS = [['folders', 'Folders'], ['all', 'All repositories']];
 const REPOSITORY_KINDS = [['', 'Any kind'], ['image', 'Images'], ['chart', 'Helm charts'],
     ['artifact', 'Other artifacts']];
@@ -33,7 +34,8 @@ export const images = {
         const within = isFlat(place) ? {repositories: folder && `${folder}/**`} : {folder: folder || '/'};
         const getList = (list) => (me.isVisitor ? {read_only: [], pipelines: []} : get(list));
         const [found, {read_only: readOnly}, {pipelines}] = await Promise.all([
-            get('repositories', {...within, q, kind, pipeline, stage: stageName, order, reverse, n: 50, last}),
+            get('repositories', {...within, q, kind, pipeline, stage: stageName, order, reverse, n: 50, last,
+                without: q || folder ? null : DRILL_REPOSITORY}),
             getList('read-only'), getList('pipelines')]);
 
         return {...found, readOnly,

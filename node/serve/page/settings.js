@@ -96,7 +96,7 @@ export const SETTING_KINDS = {
         title: 'Exceptions',
         one: 'exception',
         purpose: 'An exception accepts one vulnerability in some repositories for a limited time.',
-        load: loadExceptions,
+        load: () => wholeList('exceptions'),
         heads: ['exception', 'vulnerability', 'repositories', 'until', 'reason', 'author'],
         row: exceptionRow
     }
@@ -169,18 +169,19 @@ function settingLink(noun, name) {
 
 /* The API lists a cache among the quotas, too. */
 async function loadQuotas() {
-    const [{quotas}, {caches}] = await Promise.all([get('quotas'), me.administrator ? get('caches') : {caches: []}]);
+    const [quotas, {caches}] = await Promise.all([wholeList('quotas'), me.administrator ? get('caches') : {caches: []}]);
 
     return quotas.filter((quota) => !caches.some((one) => one.repositories === quota.repositories));
 }
 
-async function loadExceptions() {
-    const {exceptions, is_complete: isComplete} = await get('exceptions');
+/* The server leaves entries out if checking the reader's permissions takes too long. */
+async function wholeList(name) {
+    const answer = await get(name);
 
-    if (!isComplete) {
-        throw new Refusal(400, {message: 'checking which exceptions you may see would take too long'});
+    if (answer.is_complete === false) {
+        throw new Refusal(400, {message: `checking which ${name} you may see would take too long`});
     }
-    return exceptions;
+    return answer[name];
 }
 
 /* The list of exceptions has none of those that still need a vote. */

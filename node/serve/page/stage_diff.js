@@ -76,8 +76,8 @@ export function serviceTable({from, to, services}, {view, rest}, tagsOf, effects
         ...hasScans ? vulnerabilityCells(row.vulnerabilities) : []]);
 
     return [
-        !hasScans && h('p', {class: 'wait'}, `The ${services.length > 1 ? 'images are' : 'image is'} not scanned, `,
-            'so vulnerabilities are unknown.'),
+        !hasScans && services.some((row) => row.vulnerabilities.has_scanners !== false) && h('p', {class: 'wait'},
+            `The ${services.length > 1 ? 'images are' : 'image is'} not scanned, so vulnerabilities are unknown.`),
         table(heads, rows, tagsOf ? 'services promoted' : 'services')];
 }
 
