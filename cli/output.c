@@ -2,7 +2,7 @@
 
 #include "base/bytes.h"
 #include "cli/report.h"
-#include "node/api/yaml_write.h"
+#include "node/api/forms/yaml_write.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -8,7 +8,7 @@
 
 /* Local time by a POSIX TZ rule, "CET-1CEST,M3.5.0,M10.5.0/3". Pure: every node gets the same
  * result from the rule alone. The rules of time zones change now and then, so the node that takes a
- * new policy looks the rule up (node/api/promotion/zone_rules.h), and the policy stores it. */
+ * new policy looks the rule up (node/api/forms/zone_rules.h), and the policy stores it. */
 
 #define TIME_ZONE_RULE_MAX 100
 

@@ -11,8 +11,8 @@
 #include "cli/promotion/promotion.h"
 #include "cli/report.h"
 #include "cli/table.h"
-#include "node/api/config/lint.h"
 #include "node/api/forms/form.h"
+#include "node/api/lint.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -8,8 +8,8 @@
 #include "base/text/document.h"
 #include "cli/client.h"
 #include "cli/input.h"
+#include "node/api/forms/yaml_write.h"
 #include "node/api/yaml_json.h"
-#include "node/api/yaml_write.h"
 #include "node/core/secret_file.h"
 #include "store/catalog/access/account_name.h"
 

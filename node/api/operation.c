@@ -6,7 +6,7 @@
 #include "base/json.h"
 #include "base/memory.h"
 #include "base/text/document.h"
-#include "node/api/config/lint.h"
+#include "node/api/lint.h"
 #include "node/api/pattern_matches.h"
 #include "node/api/setting_patterns.h"
 #include "node/core/control/batch_pause.h"

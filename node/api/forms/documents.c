@@ -2,7 +2,7 @@
 
 #include "base/json.h"
 #include "node/api/forms/form.h"
-#include "node/api/yaml_write.h"
+#include "node/api/forms/yaml_write.h"
 
 #include <string.h>
 

@@ -150,6 +150,14 @@ def test_a_frozen_disk_thaws_when_the_drill_is_killed(binary, tmp_path):
             subprocess.run(["umount", "--lazy", disk], check=True)
 
 
+def test_a_hook_that_cannot_run_is_no_failed_drill(run, login, cluster, tmp_path):
+    (tmp_path / "hook").write_text("#!/bin/sh\n")
+    before = cluster.call(1, "/api/v1/drills").json()["drills"]
+    done = run("drill", "run", "kill-leader", "--hook", tmp_path / "hook", "--yes", *login)
+    assert done.returncode == 64 and "chmod +x" in done.stderr, done
+    assert cluster.call(1, "/api/v1/drills").json()["drills"] == before
+
+
 @pytest.mark.long
 def test_a_hook_that_does_nothing_passes_no_kind(run, login, cluster, tmp_path):
     hook = tmp_path / "hook"

@@ -89,6 +89,20 @@ def files_of_image(layout):
     return images
 
 
+def check_release(folder, images):
+    assert run("scripts/release", folder).stdout == f"{folder}\n"
+    assert run("scripts/release", folder, check=False).returncode == 64
+    sums = dict(reversed(line.split()) for line in (folder / "SHA256SUMS").read_text().splitlines())
+    assert sums == {path.name: hashlib.sha256(path.read_bytes()).hexdigest() for path in folder.iterdir()
+                    if path.name != "SHA256SUMS"}
+    assert sorted(re.sub(r"\d+\.\d+\.\d+(\+[\w.]+?(?=_))?", "V", name) for name in sums) == [
+        "caisson-V-image.tar", "caisson-V.tgz", "caisson-cli_V_all.deb", "caisson-linux-amd64", "caisson-linux-arm64",
+        "caisson_V_amd64.deb", "caisson_V_arm64.deb"]
+    (archive,) = folder.glob("*-image.tar")
+    run("skopeo", "copy", "--all", f"oci-archive:{archive}:caisson", f"oci:{folder / 'copy'}:caisson")
+    assert files_of_image(folder / "copy") == images
+
+
 # One test, because its steps share build/out and build/packages, and must not run side by side.
 @pytest.mark.interop
 @pytest.mark.timeout(2 * BUILD_SECONDS)
@@ -121,3 +135,4 @@ def test_packages_and_image(tmp_path):
         for name in (CLI + "amd64", CLI + "arm64", "usr/share/doc/caisson-cli/copyright"):
             assert files[name] == hashlib.sha256((tmp_path / "cli" / name).read_bytes()).hexdigest()
     assert "an image went in and came out as it was" in run("scripts/check-arm64", image).stdout
+    check_release(tmp_path / "release", images)

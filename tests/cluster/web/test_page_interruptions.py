@@ -38,6 +38,7 @@ def test_it_goes_on_without_a_node_and_says_when_there_is_none(shop, open_browse
         page.until(".board td", "1.7.0", 15)
 
 
+@pytest.mark.alone
 def test_ten_tabs_at_once(shop, open_browser):
     """A browser has six connections to a node for all tabs together."""
     page = page_as(shop, open_browser, "erin")

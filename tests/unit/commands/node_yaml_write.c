@@ -1,10 +1,10 @@
-/* What node/api/yaml_write.c writes is what yaml_to_json() reads. */
+/* What node/api/forms/yaml_write.c writes is what yaml_to_json() reads. */
 
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "node/api/forms/yaml_write.h"
 #include "node/api/yaml_json.h"
-#include "node/api/yaml_write.h"
 #include "tests/lib/test.h"
 
 #include <string.h>

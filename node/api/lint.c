@@ -1,11 +1,11 @@
-#include "node/api/config/lint.h"
+#include "node/api/lint.h"
 
 #include "base/clock.h"
 #include "base/json.h"
 #include "base/nearest.h"
 #include "base/text/field_name.h"
 #include "node/api/forms/form.h"
-#include "node/api/promotion/zone_rules.h"
+#include "node/api/forms/zone_rules.h"
 #include "node/api/setting_patterns.h"
 #include "node/http/dry_run.h"
 #include "promotion/gates/approvals.h"

@@ -1,5 +1,5 @@
-#ifndef NODE_API_CONFIG_LINT_H
-#define NODE_API_CONFIG_LINT_H
+#ifndef NODE_API_LINT_H
+#define NODE_API_LINT_H
 
 #include "base/bytes.h"
 #include "base/error.h"

@@ -1,4 +1,4 @@
-#include "node/api/promotion/zone_rules.h"
+#include "node/api/forms/zone_rules.h"
 
 #include "base/bytes.h"
 #include "base/durable.h"

@@ -1,5 +1,5 @@
-#ifndef NODE_API_YAML_WRITE_H
-#define NODE_API_YAML_WRITE_H
+#ifndef NODE_API_FORMS_YAML_WRITE_H
+#define NODE_API_FORMS_YAML_WRITE_H
 
 #include "base/bytes.h"
 

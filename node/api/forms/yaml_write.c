@@ -1,4 +1,4 @@
-#include "node/api/yaml_write.h"
+#include "node/api/forms/yaml_write.h"
 
 #include "base/bytes.h"
 #include "base/json.h"

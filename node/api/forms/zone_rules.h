@@ -1,5 +1,5 @@
-#ifndef NODE_API_PROMOTION_ZONE_RULES_H
-#define NODE_API_PROMOTION_ZONE_RULES_H
+#ifndef NODE_API_FORMS_ZONE_RULES_H
+#define NODE_API_FORMS_ZONE_RULES_H
 
 #include "base/error.h"
 
