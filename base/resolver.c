@@ -10,7 +10,6 @@
 
 #include "base/address.h"
 #include "base/assert.h"
-#include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/memory.h"

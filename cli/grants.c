@@ -12,8 +12,6 @@
 #include "node/api/forms/form.h"
 #include "store/catalog/access/rights.h"
 
-#include <string.h>
-
 json_t *cli_grants_read(const char *const *texts, size_t n)
 {
     json_t *list = json_array();

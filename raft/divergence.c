@@ -1,6 +1,5 @@
 #include "raft/divergence.h"
 
-#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/log.h"

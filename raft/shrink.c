@@ -1,6 +1,5 @@
 #include "raft/shrink.h"
 
-#include "base/error.h"
 #include "raft/consensus.h"
 #include "raft/core.h"
 #include "raft/gossip.h"

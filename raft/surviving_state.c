@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "base/durable.h"
 #include "base/error.h"
-#include "base/memory.h"
 #include "raft/consensus.h"
 #include "raft/disk/commit_mark.h"
 #include "raft/disk/log_create.h"

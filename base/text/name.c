@@ -2,9 +2,6 @@
 
 #include "base/bytes.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-
 bool pipeline_name_is_valid(struct bytes name)
 {
     size_t i;

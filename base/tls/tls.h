@@ -14,9 +14,6 @@
  * Node certificates expire by the cluster's clock (base/tls/tls_clock.h); a CA of the cluster is
  * valid as long as its members trust it, whatever its own dates say. */
 
-struct tls_context;
-struct tls_session;
-
 enum tls_role {
     TLS_PEER,       /* Both sides show a node certificate of our CA; both server and client use. */
     TLS_PEER_GREET, /* Server side: a client certificate is asked for, not demanded (join). */

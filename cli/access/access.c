@@ -5,7 +5,6 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/grants.h"
-#include "cli/options.h"
 #include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"

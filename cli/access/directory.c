@@ -1,5 +1,4 @@
 #include "base/json.h"
-#include "cli/access/losses.h"
 #include "cli/access/password.h"
 #include "cli/answers.h"
 #include "cli/cli.h"

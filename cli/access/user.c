@@ -8,8 +8,6 @@
 #include "cli/config/edit.h"
 #include "cli/config/setting.h"
 #include "cli/grants.h"
-#include "cli/input.h"
-#include "cli/options.h"
 #include "cli/prompt.h"
 #include "cli/report.h"
 #include "cli/table.h"

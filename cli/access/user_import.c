@@ -16,8 +16,6 @@
 #include "store/catalog/access/account_name.h"
 
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 /* `caisson user import`: the users of another registry, with their passwords. */
 

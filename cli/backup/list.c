@@ -18,7 +18,6 @@
 #include "cli/table.h"
 
 #include <stdio.h>
-#include <string.h>
 
 static struct {
     const char *backup;

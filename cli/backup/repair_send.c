@@ -5,7 +5,6 @@
 #include "base/clock.h"
 #include "base/durable.h"
 #include "base/json.h"
-#include "base/memory.h"
 #include "cli/backup/contents.h"
 #include "cli/progress.h"
 #include "cli/report.h"

@@ -3,8 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* Sends lost content from a backup store to the cluster, with several threads. While the cluster's
  * disks are full, it waits for the bucket to take what they have. */
 

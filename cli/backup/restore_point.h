@@ -5,7 +5,6 @@
 #include "cli/backup/backup_store.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

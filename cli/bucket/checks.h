@@ -4,7 +4,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* The checks before a bucket is used: what `bucket test` and `bucket verify` do, for settings that
  * are not in force yet. They return CLI_OK, or an exit code after saying on stderr what is wrong.

@@ -5,8 +5,6 @@
 #include "base/text/user_value.h"
 #include "store/catalog/member_labels.h"
 
-#include <string.h>
-
 enum error cli_labels_read(const struct cli_labels *given, struct label_change *change,
                            struct reason *why)
 {

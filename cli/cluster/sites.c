@@ -21,7 +21,6 @@
 #include "cli/table.h"
 #include "store/catalog/member_labels.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <uv.h>
 

@@ -1,4 +1,3 @@
-#include "base/json.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/config/apply.h"
@@ -12,8 +11,6 @@
 #include "cli/report.h"
 #include "node/api/forms/documents.h"
 #include "node/api/forms/form.h"
-
-#include <stdio.h>
 
 /* `caisson apply` and `caisson config ...`: the settings of a cluster as files. */
 

@@ -5,11 +5,9 @@
 #include "base/text/user_value.h"
 #include "cli/client.h"
 #include "cli/options.h"
-#include "cli/quantity.h"
 #include "cli/report.h"
 #include "store/catalog/name.h"
 
-#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>

@@ -7,7 +7,6 @@
 
 #include <jansson.h>
 #include <stdbool.h>
-#include <stdint.h>
 
 /* Parts for the `prepare` step of a setting (cli/config/setting.h): options that set members of the
  * request's body, and warnings of what the change would cost. */

@@ -6,7 +6,6 @@
 #include "base/text/name.h"
 #include "cli/answers.h"
 #include "cli/client.h"
-#include "cli/config/document.h"
 #include "cli/config/files.h"
 #include "cli/config/schema.h"
 #include "cli/report.h"

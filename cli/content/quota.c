@@ -6,9 +6,7 @@
 #include "cli/config/edit.h"
 #include "cli/config/setting.h"
 #include "cli/filtered_list.h"
-#include "cli/options.h"
 #include "cli/output.h"
-#include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/table.h"
 

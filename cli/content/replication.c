@@ -1,6 +1,5 @@
 /* `caisson replication`: how many nodes store each blob, in the cluster and for patterns. */
 
-#include "base/bytes.h"
 #include "base/json.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
@@ -12,7 +11,6 @@
 #include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
-#include "store/catalog/name.h"
 
 #define PATH "/api/v1/settings"
 

@@ -14,7 +14,6 @@
 #include "cli/client.h"
 #include "cli/doctor/findings.h"
 #include "cli/quantity.h"
-#include "cli/report.h"
 #include "cli/service_user.h"
 #include "cli/start_check.h"
 #include "node/cluster/discovery.h"

@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "cli/drill/proof.h"
 
-#include <jansson.h>
 #include <stdatomic.h>
 #include <uv.h>
 
@@ -12,8 +11,6 @@
  * history of these operations is checked and measured. It runs in the command line, not in a node,
  * and sees the cluster as its users do, over HTTP. Threads: one for each client and each watched
  * node; the thread that calls drill_run() injects the faults. */
-
-struct drill_canary;
 
 #define DRILL_NODES_MAX  16
 #define DRILL_STEPS_MAX  64

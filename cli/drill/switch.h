@@ -3,8 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* Moves the role of the active site, as `caisson site switch-over` does. Only for the thread of
  * drill_run(). */
 

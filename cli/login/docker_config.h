@@ -2,7 +2,6 @@
 #define CLI_LOGIN_DOCKER_CONFIG_H
 
 #include <stdbool.h>
-#include <stddef.h>
 
 /* The files in which docker, podman and related clients store logins: docker's config.json (in
  * $DOCKER_CONFIG or ~/.docker), which all of them read, and podman's auth.json

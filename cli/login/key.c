@@ -9,7 +9,6 @@
 #include "cli/grants.h"
 #include "cli/id_argument.h"
 #include "cli/login/login_sign_on.h"
-#include "cli/options.h"
 #include "cli/output.h"
 #include "cli/pattern_note.h"
 #include "cli/report.h"

@@ -6,7 +6,6 @@
 #include "base/clock.h"
 #include "base/controls.h"
 #include "base/error.h"
-#include "base/json.h"
 #include "base/memory.h"
 #include "base/random.h"
 #include "base/sha256.h"

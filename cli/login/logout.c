@@ -9,7 +9,6 @@
 #include "cli/report.h"
 #include "cli/server.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -5,7 +5,6 @@
 #include "cli/output.h"
 #include "cli/own_keys.h"
 #include "cli/quantity.h"
-#include "cli/report.h"
 #include "cli/table.h"
 
 #include <stdio.h>

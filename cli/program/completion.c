@@ -1,4 +1,3 @@
-#include "base/assert.h"
 #include "cli/cli.h"
 #include "cli/program/grammar.h"
 #include "cli/program/program.h"

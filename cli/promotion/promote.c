@@ -1,6 +1,5 @@
 #include "base/bytes.h"
 #include "base/error.h"
-#include "base/json.h"
 #include "base/text/document.h"
 #include "base/text/duration.h"
 #include "base/text/name.h"

@@ -2,7 +2,6 @@
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
-#include "base/json.h"
 #include "base/text/instant.h"
 #include "cli/answers.h"
 #include "cli/cli.h"

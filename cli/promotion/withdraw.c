@@ -1,4 +1,3 @@
-#include "base/json.h"
 #include "cli/answers.h"
 #include "cli/change.h"
 #include "cli/cli.h"

@@ -18,7 +18,6 @@
 #include "node/cluster/file_modes.h"
 #include "node/cluster/files.h"
 #include "node/cluster/recover.h"
-#include "node/cluster/recovery_files.h"
 #include "node/core/own_address.h"
 
 #include <inttypes.h>

@@ -15,7 +15,6 @@
 #include "node/remotes/upstream/location.h"
 #include "node/remotes/upstream/presets.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -1,7 +1,6 @@
 /* `caisson cache`: repositories for content that builds can make again. */
 
 #include "base/json.h"
-#include "cli/answers.h"
 #include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
@@ -9,7 +8,6 @@
 #include "cli/config/setting.h"
 #include "cli/options.h"
 #include "cli/quantity.h"
-#include "cli/report.h"
 #include "cli/table.h"
 
 #define PATH "/api/v1/caches"

@@ -6,7 +6,6 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/grants.h"
-#include "cli/options.h"
 #include "cli/report.h"
 #include "store/catalog/access/account_name.h"
 #include "store/catalog/name.h"

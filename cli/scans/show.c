@@ -17,7 +17,6 @@
 #include "store/catalog/content/artifact_kind.h"
 
 #include <stdint.h>
-#include <stdio.h>
 #include <string.h>
 
 static struct {

@@ -1,6 +1,5 @@
 #include "cli/transfer/endpoint.h"
 
-#include "base/assert.h"
 #include "base/clock.h"
 #include "base/memory.h"
 #include "cli/failover.h"

@@ -24,7 +24,6 @@
 #include "store/catalog/content/manifests.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #define PIECE_SIZE ((size_t)1 << 20)

@@ -17,7 +17,6 @@
 /* Types that the files of layout.h share. */
 
 struct layout_files;
-struct manifest;
 
 #define LAYOUT_KEYS_MAX (KNOWN_KEYS_MAX + SIGNED_KEYS_MAX) /* Including the cluster's own keys. */
 

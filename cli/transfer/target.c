@@ -1,8 +1,6 @@
 #include "cli/transfer/target.h"
 
-#include "base/assert.h"
 #include "base/clock.h"
-#include "base/escape.h"
 #include "base/json.h"
 #include "base/memory.h"
 #include "cli/answers.h"

@@ -4,7 +4,6 @@
 #include "base/error.h"
 
 #include <stdbool.h>
-#include <stdint.h>
 
 /* Checks passwords of people whom a company's directory knows
  * (node/access/directory/directories.h).

@@ -11,7 +11,6 @@ struct api_call;
 struct catalog_txn;
 struct exchange;
 struct pipeline;
-struct stage;
 
 /* Reads of the query and of pipelines that several routes under /api/v1 share. */
 

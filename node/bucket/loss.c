@@ -36,7 +36,6 @@
 #include "node/core/worker.h"
 #include "node/download/private.h"
 #include "node/s3/s3.h"
-#include "store/catalog/bucket/bucket.h"
 #include "store/catalog/bucket/objects.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"

@@ -16,8 +16,6 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/table.h"
 
-#include <string.h>
-
 struct reads *reads_of(struct worker *worker)
 {
     return container_of(worker->content->cold, struct reads, cold);

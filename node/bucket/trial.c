@@ -9,7 +9,6 @@
 #include "node/core/worker.h"
 #include "node/s3/s3.h"
 #include "store/catalog/bucket/bucket.h"
-#include "store/catalog/bucket/objects.h"
 
 #include <errno.h>
 #include <stdio.h>

@@ -1,7 +1,6 @@
 #include "node/content/damage_report.h"
 
 #include "base/assert.h"
-#include "base/bytes.h"
 #include "base/error.h"
 #include "node/content/content.h"
 #include "node/core/control/periodic.h"

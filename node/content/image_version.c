@@ -9,11 +9,9 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/releases/releases.h"
 #include "store/catalog/access/rights.h"
-#include "store/catalog/catalog_read.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/wanted_copies.h"
-#include "store/catalog/name.h"
 
 #define USERS_MAX 16u /* The most repositories with the image that are read for one name. */
 

@@ -6,8 +6,6 @@
 #include "base/error.h"
 #include "store/catalog/repositories/manifest_commands.h"
 
-#include <jansson.h>
-
 /* Parses and checks a pushed manifest (OCI image specification: image manifest, image index; Docker
  * schema 2 image and list; the withdrawn OCI artifact manifest as a leaf). Refuses everything that
  * two clients could interpret differently: duplicate keys, "Layers" for "layers", an image with

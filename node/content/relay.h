@@ -2,7 +2,6 @@
 #define NODE_CONTENT_RELAY_H
 
 #include <stdbool.h>
-#include <stdint.h>
 
 /* Forwards the body of one client request (a PATCH, PUT or POST) to the session's targets as it
  * arrives: PUT /internal/v1/uploads/{uuid}?offset=N, one request per target and client request. A

@@ -1,6 +1,5 @@
 #include "node/content/repair_backlog.h"
 
-#include "base/bytes.h"
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"

@@ -1,6 +1,5 @@
 #include "node/core/config.h"
 
-#include "base/address.h"
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"

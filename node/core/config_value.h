@@ -6,7 +6,6 @@
 #include "node/core/config.h"
 
 #include <stddef.h>
-#include <stdint.h>
 
 /* Parses the values of the configuration. On errors *why describes a correct value, without the
  * key. */

@@ -4,7 +4,6 @@
 #include "base/durable.h"
 #include "base/error.h"
 
-#include <errno.h>
 #include <limits.h>
 #include <sched.h>
 #include <stdbool.h>

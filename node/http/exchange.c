@@ -25,9 +25,7 @@
 #include "store/catalog/access/rights.h"
 #include "store/catalog/machine/catalog.h"
 
-#include <ctype.h>
 #include <endian.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -4,7 +4,6 @@
 #include "base/error.h"
 #include "node/http/exchange.h"
 #include "node/http/private.h"
-#include "node/http/virtual_name.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/name.h"
 

@@ -18,7 +18,6 @@
 #include "store/catalog/repositories/resolution.h"
 #include "store/catalog/table.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

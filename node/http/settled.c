@@ -16,7 +16,6 @@
 #include "node/http/response.h"
 #include "node/http/view.h"
 #include "node/http/virtual_name.h"
-#include "store/catalog/catalog_read.h"
 #include "store/catalog/table.h"
 
 /* --- to the handler --------------------------------------------------------------------------- */

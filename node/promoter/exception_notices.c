@@ -1,8 +1,6 @@
 #include "node/promoter/exception_notices.h"
 
 #include "base/assert.h"
-#include "base/bytes.h"
-#include "base/error.h"
 #include "base/memory.h"
 #include "node/core/control/periodic.h"
 #include "node/core/log_time.h"

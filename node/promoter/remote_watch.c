@@ -8,7 +8,6 @@
 #include "base/list.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "base/text/name.h"
 #include "node/core/control/control.h"
 #include "node/core/control/periodic.h"
 #include "node/core/log_time.h"
@@ -24,7 +23,6 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
 #include "store/catalog/table.h"
 

@@ -1,6 +1,5 @@
 #include "node/promoter/webhooks.h"
 
-#include "base/address.h"
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
@@ -36,7 +35,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <strings.h>
 
 /* A delivery is the request of one gate of one promotion, with all its attempts:
  *

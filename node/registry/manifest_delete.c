@@ -7,7 +7,6 @@
 #include "base/memory.h"
 #include "base/pack.h"
 #include "node/core/control/control.h"
-#include "node/http/error.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/applied_wait.h"
 #include "node/http/handler/fresh.h"

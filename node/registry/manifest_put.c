@@ -30,7 +30,6 @@
 #include "node/registry/manifest_sizes.h"
 #include "node/registry/pushed_at.h"
 #include "node/registry/request.h"
-#include "promotion/record/attachment.h"
 #include "raft/consensus.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/cached/quota_room.h"

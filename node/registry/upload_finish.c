@@ -30,7 +30,6 @@
 #include "node/http/exchange.h"
 #include "node/http/handler/fresh.h"
 #include "node/http/handler/propose.h"
-#include "node/http/login.h"
 #include "node/http/remote_name.h"
 #include "node/http/response.h"
 #include "raft/consensus.h"

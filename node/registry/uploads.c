@@ -23,7 +23,6 @@
 #include "node/http/remote_name.h"
 #include "node/http/response.h"
 #include "node/registry/mount.h"
-#include "node/registry/registry.h"
 #include "node/registry/upload_finish.h"
 #include "node/registry/upload_owner.h"
 #include "store/catalog/catalog_read.h"

@@ -7,7 +7,6 @@
 #include "base/json.h"
 #include "base/memory.h"
 #include "node/remotes/answer.h"
-#include "store/catalog/catalog_read.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/name.h"

@@ -43,7 +43,6 @@
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

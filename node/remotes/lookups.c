@@ -32,7 +32,6 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/list.h"
-#include "base/mailbox.h"
 #include "base/map.h"
 #include "base/memory.h"
 #include "node/content/manifest_parse.h"
@@ -53,7 +52,6 @@
 #include "store/catalog/remotes/remotes.h"
 #include "store/catalog/table.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

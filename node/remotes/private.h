@@ -5,7 +5,6 @@
 #include "node/remotes/remotes.h"
 
 #include <stdatomic.h>
-#include <stdbool.h>
 
 /* The inside of struct remotes, only for the files of node/remotes/. Everything except the atomic
  * fields belongs to the home worker's thread. */

@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Writes facts learned from an upstream to the log: a manifest and its tags in one entry, and blobs

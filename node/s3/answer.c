@@ -6,7 +6,6 @@
 #include "node/s3/xml.h"
 
 #include <ctype.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The keys with which a client signs, from a file, a program or a role. Nothing is searched for.

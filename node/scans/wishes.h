@@ -5,7 +5,6 @@
 #include "promotion/scans/scan_wanted.h"
 
 #include <stdbool.h>
-#include <stddef.h>
 #include <stdint.h>
 
 /* Finds the scans that open promotions wait for, in passes of short steps. A pass visits all such

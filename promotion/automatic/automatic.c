@@ -3,7 +3,6 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
-#include "base/json.h"
 #include "base/memory.h"
 #include "base/pack.h"
 #include "base/text/name.h"

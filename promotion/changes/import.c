@@ -31,7 +31,6 @@
 #include "store/catalog/table.h"
 #include "store/catalog/virtuals/virtuals.h"
 
-#include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>

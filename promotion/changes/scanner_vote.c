@@ -2,7 +2,6 @@
 
 #include "base/digest.h"
 #include "base/error.h"
-#include "base/json.h"
 #include "base/pack.h"
 #include "promotion/changes/vote.h"
 #include "promotion/evidence/trust.h"

@@ -6,7 +6,6 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/pack.h"
-#include "base/text/name.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
@@ -18,7 +17,6 @@
 #include "store/catalog/table.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* TABLE_PIPELINES: "w" subject -> a policy_change, whose document is these packed values: the

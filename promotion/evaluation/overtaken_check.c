@@ -1,6 +1,5 @@
 #include "promotion/evaluation/overtaken_check.h"
 
-#include "promotion/gates/gate.h"
 #include "promotion/gates/gates.h"
 #include "promotion/record/promotion.h"
 #include "promotion/releases/succession.h"

@@ -1,6 +1,5 @@
 #include "promotion/evaluation/release_check.h"
 
-#include "promotion/gates/gate.h"
 #include "promotion/gates/gates.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"

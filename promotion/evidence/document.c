@@ -1,7 +1,6 @@
 #include "promotion/evidence/document.h"
 
 #include "base/bytes.h"
-#include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "base/text/wildcard.h"

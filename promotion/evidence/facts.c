@@ -7,7 +7,6 @@
 #include "promotion/evidence/evidence.h"
 #include "promotion/evidence/trust.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 
 #define FACT_VERSION 2

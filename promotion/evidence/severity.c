@@ -1,6 +1,5 @@
 #include "promotion/evidence/severity.h"
 
-#include "base/json.h"
 #include "promotion/evidence/cvss.h"
 
 #include <stdbool.h>

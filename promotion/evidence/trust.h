@@ -41,7 +41,6 @@
  * several identities fit a certificate, the longest subject decides. */
 
 struct refusal;
-struct trust;
 
 #define TRUST_KEYS_MAX        64 /* The most keys, and the most identities. */
 #define TRUST_AUTHORITIES_MAX 16 /* The most roots, timestamp authorities or logs. */

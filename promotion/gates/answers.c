@@ -1,6 +1,5 @@
 #include "promotion/gates/answers.h"
 
-#include "base/bytes.h"
 #include "promotion/gates/evidence.h"
 #include "promotion/gates/gate.h"
 

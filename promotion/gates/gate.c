@@ -8,9 +8,6 @@
 #include "promotion/record/promotion.h"
 #include "store/catalog/level.h"
 
-#include <stdio.h>
-#include <stdlib.h>
-
 /* Helpers for the outcomes of gates. */
 
 _Static_assert(GATE_TEXT_SIZE <= PROMOTION_REFUSAL_MAX, "promotions store the texts of gates");

@@ -4,7 +4,6 @@
 /* If users attached evidence to an index, but a gate needs it for each image, or the other way
  * round, the gate's sentence says so. Private to promotion/. */
 
-struct digest;
 struct evidence_case;
 struct image_manifest;
 struct promotion_item;

@@ -2,7 +2,6 @@
 #define PROMOTION_GATES_SCAN_EVIDENCE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -22,7 +22,6 @@
 
 #include <ctype.h>
 #include <stdio.h>
-#include <strings.h>
 
 /* The limit on comparisons for one image, over all questions. Real documents need a few
  * thousand. */

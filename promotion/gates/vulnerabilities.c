@@ -29,7 +29,6 @@
 #include "store/catalog/level.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* "vulnerabilities": signed scan reports name no more vulnerabilities of a severity than max allows

@@ -6,7 +6,6 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/pack.h"
-#include "base/text/name.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/receipts/stage_receipts.h"
@@ -19,7 +18,6 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/platforms.h"
 #include "store/catalog/level.h"
-#include "store/catalog/name.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 

@@ -18,7 +18,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 /* An item of the request as a plan would have it, with the memory for its names. */
 struct wanted {

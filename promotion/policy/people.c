@@ -6,7 +6,6 @@
 #include "store/catalog/access/groups.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/level.h"
-#include "store/catalog/name.h"
 #include "store/catalog/name_set.h"
 
 #include <stdio.h>

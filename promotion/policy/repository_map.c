@@ -1,13 +1,10 @@
 #include "promotion/policy/repository_map.h"
 
-#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/text/field_name.h"
 #include "store/catalog/glob_pairs.h"
 #include "store/catalog/name.h"
-
-#include <string.h>
 
 /* Check the rest of a pattern as a repository name, with a stand-in for the wildcard. */
 static bool rest_is_a_name(const struct repository_pattern *pattern)

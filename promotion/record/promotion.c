@@ -12,7 +12,6 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/wanted_copies.h"
-#include "store/catalog/keys.h"
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"

@@ -2,7 +2,6 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "base/digest.h"
 #include "base/error.h"
 #include "base/pack.h"
 #include "store/catalog/keys.h"

@@ -2,7 +2,6 @@
 
 #include "base/bytes.h"
 #include "base/digest.h"
-#include "base/error.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/releases/environment.h"
 #include "promotion/releases/level_8.h"

@@ -10,7 +10,6 @@
  * readmit the release, and so does a push where the stage accepts pushes. The records stay for as
  * long as the cluster has the image. */
 
-struct command_context;
 struct environment_instant;
 
 /* Records store these numbers. */

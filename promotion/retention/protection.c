@@ -29,7 +29,6 @@
 #include "store/catalog/untagged_lifetime.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 /* Repositories with the same image to search for those of later stages. */
 #define USERS_MAX 1000u

@@ -6,7 +6,6 @@
 #include "base/json.h"
 #include "base/pack.h"
 #include "promotion/evidence/severity.h"
-#include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/apply.h"
 #include "promotion/record/image_walk.h"
@@ -28,7 +27,6 @@
 #include "store/catalog/table.h"
 
 #include <stdio.h>
-#include <string.h>
 
 /* A change in an image that has a tag in a stage writes "vulnerability.found" into the audit trail:
  * once for each repository, however many of its images have it, because teams filter by repository

@@ -11,7 +11,6 @@ struct catalog_txn;
 struct evaluation;
 struct hold;
 struct promotion;
-struct reason;
 struct stage;
 
 /* A freeze or a quarantine. */

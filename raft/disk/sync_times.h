@@ -3,7 +3,6 @@
 
 #include "raft/disk/numbers.h"
 
-#include <stddef.h>
 #include <stdint.h>
 
 /* Durations of the last syncs. */

@@ -91,6 +91,4 @@ struct transport {
 /* Handlers of every link. */
 extern const struct link_events transport_link_events;
 
-struct snapshot_receive;
-
 #endif

@@ -8,9 +8,7 @@
 #include "store/catalog/table_file.h"
 
 #include <dirent.h>
-#include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 /* The table files of a catalog: references to them, and the state in the current one. */

@@ -4,7 +4,6 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "base/error.h"
 #include "base/pack.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"

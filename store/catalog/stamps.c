@@ -10,7 +10,6 @@
 #include "store/catalog/apply.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
-#include "store/catalog/keys.h"
 #include "store/catalog/level.h"
 #include "store/catalog/table.h"
 

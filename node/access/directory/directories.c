@@ -1,10 +1,8 @@
 #include "node/access/directory/directories.h"
 
 #include "base/assert.h"
-#include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/log.h"
 #include "base/mailbox.h"
 #include "base/memory.h"
 #include "base/resolver.h"

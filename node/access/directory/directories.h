@@ -21,7 +21,6 @@ struct catalog;
 struct directories; /* One per node. */
 struct outbound_rules;
 struct survey;
-struct worker;
 
 #define LOOKUP_MS      8000u /* docker gives up a login after 15 s. */
 #define LOOKUPS_MAX    256u  /* Waiting lookups; further ones get ERROR_BUSY. */

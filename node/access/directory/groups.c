@@ -7,7 +7,6 @@
 #include "node/access/directory/ldap_link.h"
 #include "node/access/directory/name.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

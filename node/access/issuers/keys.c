@@ -23,7 +23,6 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 /* Each issuer has a slot, which is idle or has one fetch. Checks that need its keys meanwhile join
  * that fetch, from any worker:

@@ -21,7 +21,6 @@
 #include "store/catalog/command.h"
 
 #include <ctype.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -14,12 +14,9 @@
 #include "node/api/access/sealed_note.h"
 #include "node/api/access/sign_on.h"
 #include "node/api/json_body.h"
-#include "node/core/worker.h"
 #include "node/http/exchange.h"
 #include "node/http/login.h"
 #include "node/http/response.h"
-
-#include <string.h>
 
 #define FOR_DEVICE  "sign-on device"
 #define NOTE_MAX    16384

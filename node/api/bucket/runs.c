@@ -9,7 +9,6 @@
 #include "node/api/operation.h"
 #include "node/bucket/verify.h"
 #include "node/core/worker.h"
-#include "store/catalog/bucket/bucket.h"
 
 #define PATH  "/api/v1/bucket"
 #define PLACE "the verify"

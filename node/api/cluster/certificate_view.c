@@ -1,6 +1,5 @@
 #include "node/api/cluster/certificate_view.h"
 
-#include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/tls/tls.h"

@@ -19,7 +19,6 @@
 #include "node/http/dry_run.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/pool_answer.h"
-#include "node/http/response.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/bucket_record.h"

@@ -1,7 +1,6 @@
 #include "node/api/content/content.h"
 
 #include "base/bytes.h"
-#include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/hex.h"

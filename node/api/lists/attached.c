@@ -3,7 +3,6 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/json.h"
-#include "node/api/read.h"
 #include "node/api/signature_check.h"
 #include "node/http/exchange.h"
 #include "promotion/evidence/document.h"

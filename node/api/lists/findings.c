@@ -14,7 +14,6 @@
 #include "node/api/lists/scan_reader.h"
 #include "node/api/lists/tagged.h"
 #include "node/api/operation.h"
-#include "node/api/read.h"
 #include "node/api/verdicts.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
@@ -44,7 +43,6 @@
 #include "store/catalog/untagged_lifetime.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #define ANSWER_MS 5000u /* An answer begins no further image after this time. */
 /* The work on the releases that fix one image, as in promotion/scans/image_scan.h. */

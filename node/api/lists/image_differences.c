@@ -4,8 +4,6 @@
 #include "base/json.h"
 #include "base/text/platform.h"
 
-#include <string.h>
-
 /* --- lists ------------------------------------------------------------------------------------ */
 
 static bool has_platform(const json_t *list, const char *platform)

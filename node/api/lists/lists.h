@@ -6,8 +6,6 @@
 #include "node/core/route.h"
 
 struct api_call;
-struct catalog_txn;
-struct digest;
 
 /* Lists and views for people: sorted, searched and paged by the server, so that a browser needs one
  * call for each view. Each shows only what the caller may see, and its cost depends on the output,

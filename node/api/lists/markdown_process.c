@@ -14,7 +14,6 @@
 #include <signal.h>
 #include <spawn.h>
 #include <stddef.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>

@@ -1,6 +1,5 @@
 #include "node/api/lists/lists.h"
 
-#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"

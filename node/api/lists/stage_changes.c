@@ -14,7 +14,6 @@
 #include "node/api/pattern.h"
 #include "node/api/promotion/promotion.h"
 #include "node/api/promotion/visible.h"
-#include "node/api/read.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "node/http/remote_name.h"

@@ -16,7 +16,6 @@
 #include "store/catalog/scans/scans.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #define FINDINGS_LISTED 1000u
 #define VALUE_MAX       ((size_t)4 * 1024 * 1024) /* In bytes, of a value in the cache. */

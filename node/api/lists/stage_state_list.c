@@ -23,7 +23,6 @@
 #include "store/catalog/untagged_lifetime.h"
 
 #include <stdio.h>
-#include <string.h>
 
 /* GET /environments/{stage}/images: the current images of a stage, with their state. */
 

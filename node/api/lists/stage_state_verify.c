@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/digest.h"
-#include "base/error.h"
 #include "base/memory.h"
 #include "node/api/lists/stage_iterator.h"
 #include "node/api/lists/stage_state.h"

@@ -12,8 +12,6 @@
 #include "store/catalog/remotes/remote_settings.h"
 #include "store/catalog/remotes/remotes.h"
 
-#include <string.h>
-
 #define PLACE     "the mirror"
 #define FOLLOW_MS 60000 /* Interval between checks of a followed cluster. */
 

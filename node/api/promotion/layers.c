@@ -1,6 +1,5 @@
 #include "node/api/promotion/layers.h"
 
-#include "base/json.h"
 #include "node/bucket/bucket.h"
 #include "node/content/content.h"
 #include "node/content/repair.h"

@@ -12,7 +12,6 @@ struct api_call;
 struct catalog_txn;
 struct digest;
 struct environment_instant;
-struct environment_part;
 struct pipeline;
 struct stage;
 

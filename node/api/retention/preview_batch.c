@@ -10,7 +10,6 @@
 #include "base/digest.h"
 #include "base/json.h"
 #include "base/memory.h"
-#include "base/pack.h"
 #include "node/api/retention/preview.h"
 #include "promotion/retention/retention_plan.h"
 #include "store/catalog/catalog_read.h"

@@ -1,6 +1,5 @@
 #include "node/api/retention/retention.h"
 
-#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/error.h"

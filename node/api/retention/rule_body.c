@@ -12,7 +12,6 @@
 #include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/name.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #define PLACE     "the rule"

@@ -11,8 +11,6 @@
 #include "promotion/policy/repository_map.h"
 #include "store/catalog/scans/exceptions.h"
 
-#include <string.h>
-
 /* Releases the pipeline. */
 static void add_gated(json_t *patterns, struct pipeline *pipeline)
 {

@@ -14,7 +14,6 @@
 #include "node/http/exchange.h"
 #include "node/http/handler/ask_members.h"
 #include "node/http/response.h"
-#include "store/catalog/catalog_read.h"
 
 #include <stdio.h>
 #include <stdlib.h>

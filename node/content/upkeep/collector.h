@@ -1,7 +1,6 @@
 #ifndef NODE_CONTENT_UPKEEP_COLLECTOR_H
 #define NODE_CONTENT_UPKEEP_COLLECTOR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Garbage collection, the leader's part (store/catalog/content/collection.h): when grace periods

@@ -40,7 +40,6 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/replication.h"
-#include "store/catalog/content/settings.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/level.h"
 #include "store/catalog/machine/catalog.h"

@@ -1,7 +1,6 @@
 #ifndef NODE_CONTENT_UPKEEP_RETENTION_JOB_H
 #define NODE_CONTENT_UPKEEP_RETENTION_JOB_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Retention, the leader's part: finds tags that no rule keeps, or that have expired, and proposes

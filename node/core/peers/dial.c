@@ -5,7 +5,6 @@
 #include "base/clock.h"
 #include "base/dead_address.h"
 #include "base/kept_connection.h"
-#include "base/memory.h"
 #include "base/resolver.h"
 #include "base/stream/stream.h"
 #include "node/core/peers/admin_route.h"

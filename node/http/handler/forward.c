@@ -26,7 +26,6 @@
 #include "node/http/private.h"
 #include "node/http/response.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 
 #define PROXY_FULL (512u * 1024)

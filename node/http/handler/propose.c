@@ -6,7 +6,6 @@
 #include "node/http/dry_run.h"
 #include "node/http/exchange.h"
 #include "raft/consensus.h"
-#include "store/catalog/command.h"
 
 void exchange_propose_with(struct exchange *exchange, struct control_propose *request,
                            unsigned flags, control_propose_cb cb)

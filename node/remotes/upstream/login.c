@@ -25,7 +25,6 @@
 #include "node/remotes/upstream/reply.h"
 #include "node/remotes/upstream/token_url.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -8,7 +8,6 @@
 
 #include <jansson.h>
 #include <stdbool.h>
-#include <stdint.h>
 
 /* upstream.h for commands: one registry, and calls that block. The requests run on a thread of the
  * reader's own. Any number of threads may call it at once, except to open and close it.

@@ -4,7 +4,6 @@
 #include "base/error.h"
 #include "base/json.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 

@@ -4,7 +4,6 @@
 #include "store/catalog/access/accounts.h"
 
 #include "base/bytes.h"
-#include "base/error.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"

@@ -5,7 +5,6 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
-#include "base/memory.h"
 #include "base/pack.h"
 #include "store/catalog/access/external_identities.h"
 #include "store/catalog/access/leavers.h"

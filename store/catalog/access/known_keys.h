@@ -10,7 +10,6 @@
 /* Public keys of other clusters (Ed25519), each with a name for people, so that images exported
  * there can be imported without specifying a key. */
 
-struct catalog_txn;
 struct command_id;
 
 #define KNOWN_KEYS_MAX     100u

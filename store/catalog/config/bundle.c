@@ -1,9 +1,7 @@
 #include "store/catalog/config/bundle.h"
 
-#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
-#include "base/log.h"
 #include "base/pack.h"
 #include "store/catalog/access/groups.h"
 #include "store/catalog/access/leavers.h"
@@ -17,7 +15,6 @@
 #include "store/catalog/table.h"
 #include "store/catalog/undo.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 #define SETTINGS_KEY   BYTES_LITERAL("settings")

@@ -8,7 +8,6 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/pack.h"
-#include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/collection.h"
 #include "store/catalog/content/content.h"

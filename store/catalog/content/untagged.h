@@ -9,7 +9,6 @@
 /* Manifests without a tag: a list of them, and how long they are kept
  * (store/catalog/untagged_lifetime.h). */
 
-struct command_context;
 struct command_id;
 struct outcome;
 struct unpacker;

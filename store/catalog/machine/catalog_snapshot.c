@@ -16,7 +16,6 @@
 #include "store/catalog/table_walk.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 struct catalog_view {
     struct catalog_txn txn;

@@ -7,8 +7,6 @@
 #include "store/catalog/level.h"
 #include "store/catalog/table.h"
 
-#include <string.h>
-
 #define INVENTORY_VERSION 1
 #define PIECE_SIZE        ((size_t)64 << 10)
 #define LAST_LINE_SIZE    (sizeof "sha256:" + 64) /* With its newline. */

@@ -3,7 +3,6 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
-#include "base/json.h"
 #include "base/pack.h"
 #include "store/catalog/access/authorities.h"
 #include "store/catalog/access/joining.h"

@@ -3,7 +3,6 @@
 
 #include "store/catalog/remotes/remote_settings.h"
 
-#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"

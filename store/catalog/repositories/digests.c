@@ -5,8 +5,6 @@
 #include "store/catalog/keys.h"
 #include "store/catalog/table.h"
 
-#include <string.h>
-
 #define PREFIX     "sha256:"
 #define DIGITS_MAX 64u
 

@@ -41,7 +41,7 @@ def test_the_web_ui_leaves_out_the_same(node, open_browser):
     page.go("#/images?tab=all", "th", "dev/shop/web")
     assert "caisson/drill" not in page.text("main")
     page.go("#/images?tab=all&q=drill", "th", "caisson/drill")
-    page.go("#/stage/shop/test?tab=diff", "table.services", "web")
+    page.go("#/diff/shop/dev/test", ".services", "web")
     assert "not scanned" not in page.text("main")
 
 

@@ -1,9 +1,7 @@
 #include "store/catalog/audit/changes/changes.h"
 
-#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
-#include "base/json.h"
 #include "store/catalog/audit/changes/records.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/catalog_state.h"

@@ -6,7 +6,6 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/hex.h"
-#include "base/json.h"
 #include "base/pack.h"
 #include "base/sha256.h"
 #include "base/text/duration.h"

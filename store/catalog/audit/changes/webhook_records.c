@@ -1,7 +1,6 @@
 #include "store/catalog/audit/changes/webhook_records.h"
 
 #include "base/bytes.h"
-#include "base/json.h"
 #include "store/catalog/audit/changes/records.h"
 #include "store/catalog/events/webhooks.h"
 #include "store/catalog/name.h"
