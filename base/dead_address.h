@@ -8,7 +8,8 @@
  * (base/resolver.h):
  *
  * 1. An address gets DEAD_ADDRESS_MS to accept a connection, and then the next one is tried.
- * 2. The process remembers such an address, and passes over it for DEAD_ADDRESS_KEPT_MS.
+ * 2. The process remembers such an address, and passes over it for DEAD_ADDRESS_KEPT_MS. A node
+ * does the same with an address that accepts the connection, and then lets the request time out.
  * 3. If no address accepts, they are tried again with all the time that is left, because an address
  *    that seems dead may only be slow, or may be back.
  *

@@ -130,24 +130,37 @@ static bool is_same_host(const union ip_address *a, const union ip_address *b)
                                        : IN6_ARE_ADDR_EQUAL(&a->six.sin6_addr, &b->six.sin6_addr);
 }
 
+/* Connecting a UDP socket sends nothing. */
+static bool has_route(const struct addrinfo *address)
+{
+    int fd = socket(address->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    bool is_connected = fd >= 0 && connect(fd, address->ai_addr, address->ai_addrlen) == 0;
+
+    if (fd >= 0) {
+        close(fd);
+    }
+    return is_connected;
+}
+
+static void read_list(const struct addrinfo *list, bool needs_route, struct resolved *out)
+{
+    for (; list != NULL && out->n < RESOLVER_FOUND_MAX; list = list->ai_next) {
+        if ((list->ai_family == AF_INET || list->ai_family == AF_INET6) &&
+            (!needs_route || has_route(list))) {
+            memcpy(&out->all[out->n++], list->ai_addr, list->ai_addrlen);
+        }
+    }
+}
+
 /* Keep the chosen address as long as the name has it. */
-static void take_list(struct name *name, const struct addrinfo *list)
+static void take_addresses(struct name *name, const struct resolved *found)
 {
     const union ip_address chosen = name->found.all[name->chosen];
 
-    name->found.n = name->chosen = 0;
-    for (; list != NULL && name->found.n < RESOLVER_FOUND_MAX; list = list->ai_next) {
-        union ip_address *found = &name->found.all[name->found.n];
-
-        if (list->ai_family != AF_INET && list->ai_family != AF_INET6) {
-            continue;
-        }
-        memset(found, 0, sizeof *found);
-        memcpy(found, list->ai_addr, list->ai_addrlen);
-        if (is_same_host(found, &chosen)) {
-            name->chosen = name->found.n;
-        }
-        name->found.n++;
+    name->found = *found;
+    name->chosen = 0;
+    for (size_t i = 0; i < found->n; i++) {
+        name->chosen = is_same_host(&found->all[i], &chosen) ? i : name->chosen;
     }
 }
 
@@ -163,6 +176,7 @@ static void note_answer(struct name *name, int code)
 
 static void *look_up(void *text)
 {
+    struct resolved found = {.n = 0};
     struct addrinfo *list = NULL;
     struct name *name;
     bool is_awaited;
@@ -174,11 +188,15 @@ static void *look_up(void *text)
     is_awaited = name->found.n == 0;
     table_unlock();
     code = ask_system(text, is_awaited, &list);
+    if (code == 0) { /* The error of an address without a route would hide that of the others. */
+        read_list(list, true, &found);
+        read_list(found.n == 0 ? list : NULL, false, &found);
+        freeaddrinfo(list);
+    }
     table_lock();
     note_answer(name, code);
     if (code == 0) {
-        take_list(name, list);
-        freeaddrinfo(list);
+        take_addresses(name, &found);
     }
     table_unlock();
     free(text);
@@ -464,6 +482,20 @@ static bool take_plain(const struct sockaddr *from, union ip_address *out, unsig
     *port = ntohs(four.sin_port);
     memcpy(out, &four, sizeof four);
     return true;
+}
+
+void resolver_prepare(const char *address)
+{
+    char host[NAME_MAX_SIZE];
+    const char *port;
+
+    if (split(address, host, &port)) {
+        table_lock();
+        if (find_entry(host) == NULL) {
+            (void)use_entry(host);
+        }
+        table_unlock();
+    }
 }
 
 bool resolver_may_be(const char *address, const struct sockaddr *wanted)

@@ -29,9 +29,10 @@ struct resolved {
 
 socklen_t ip_address_size(const union ip_address *address);
 
-/* All addresses of a name, or a literal address, which may have brackets. This never waits.
- * ERROR_BUSY: ask again in some milliseconds. That lasts up to a minute for the first lookup of a
- * name, and up to half a second if its last answer is old. ERROR_TIMEOUT, ERROR_UNAVAILABLE. */
+/* All addresses of a name, or a literal address, which may have brackets. Those that this machine
+ * has no route to are left out, unless there are no others. This never waits. ERROR_BUSY: ask again
+ * in some milliseconds. That lasts up to a minute for the first lookup of a name, and up to half a
+ * second if its last answer is old. ERROR_TIMEOUT, ERROR_UNAVAILABLE. */
 enum error resolver_find(const char *host, unsigned port, struct resolved *out,
                          struct reason *why) MUST_USE;
 /* The same, but it waits instead of returning ERROR_BUSY. */
@@ -55,6 +56,8 @@ void resolver_expire(const char *address);
 /* True if a newer answer is about to arrive, so that callers can wait for it instead of losing
  * seconds on a stale address. False again after half a second: the name server may be gone. */
 bool resolver_is_asking(const char *address);
+/* Starts the first lookup of the name, so that resolver_may_be() has an answer when it is asked. */
+void resolver_prepare(const char *address);
 /* For guards: is wanted one of the addresses in the newest answer? Also true while there is no
  * answer yet and the port is the same. */
 bool resolver_may_be(const char *address, const struct sockaddr *wanted);

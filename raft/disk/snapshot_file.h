@@ -71,4 +71,6 @@ enum error snapshot_writer_finish(struct snapshot_writer *writer, uint64_t *cont
 /* Give up: close without a trailer. */
 void snapshot_writer_abort(struct snapshot_writer *writer);
 
+struct snapshot_reader;
+
 #endif

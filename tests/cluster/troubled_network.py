@@ -1,6 +1,7 @@
 """Name servers and gateways on loopback that fail as those of a company do. Port 53 and the mounts need root."""
 import asyncio
 import contextlib
+import ipaddress
 import random
 import re
 import socket
@@ -11,11 +12,11 @@ MOUNTS = 'mount --bind "$0" /etc/resolv.conf && mount --bind "$1" /etc/nsswitch.
 
 
 class NameServers:
-    """Two of them. Every name has `address`, or does not exist if that is None. silent: the numbers of those that do
-    not respond. asked: (number, name) of each query for an IPv4 address."""
+    """Two of them. Every name has `address` and those in `more`, or does not exist if `address` is None. silent: the
+    numbers of those that do not respond. asked: (number, name) of each query for an IPv4 address."""
 
     def __init__(self, directory):
-        self.address, self.silent, self.asked, self.ports = "127.0.0.1", set(), [], []
+        self.address, self.more, self.silent, self.asked, self.ports = "127.0.0.1", [], set(), [], []
         while len(self.ports) < 2:
             port = socket.socket(type=socket.SOCK_DGRAM)
             port.bind((f"127.{random.randint(64, 250)}.{random.randint(0, 250)}.{random.randint(1, 250)}", 53))
@@ -37,8 +38,9 @@ class NameServers:
                 end = query.index(0, 12)
                 is_for_ipv4, address = query[end + 2] == 1, self.address
                 self.asked += [(number, re.sub("[\\x00-\\x1f]", ".", query[13:end].decode()))] * is_for_ipv4
-                records = [struct.pack(">HHHIH", 0xc00c, 1, 1, 1, 4) + socket.inet_aton(address)] \
-                    if is_for_ipv4 and address else []
+                packed = [ipaddress.ip_address(one).packed for one in ([address, *self.more] if address else [])]
+                records = [struct.pack(">HHHIH", 0xc00c, query[end + 2], 1, 1, len(one)) + one
+                           for one in packed if len(one) == (4 if is_for_ipv4 else 16)]
                 if number not in self.silent:
                     header = struct.pack(">5H", 0x8180 if address else 0x8183, 1, len(records), 0, 0)
                     port.sendto(query[:2] + header + query[12:end + 5] + b"".join(records), asker)
@@ -52,10 +54,12 @@ class NameServers:
 
 class Gateway:
     """Relays connections from one port of 127.0.0.1 and 127.0.0.2 to the port `behind`. With `tls`, a server context
-    that the test may change, it ends TLS. arrivals: the address that each connection came to."""
+    that the test may change, it ends TLS. arrivals: the address that each connection came to. hung: the
+    addresses whose new connections pass nothing."""
 
     def __init__(self, tls):
         self.behind, self.tls_behind, self.arrivals, self.writers, self.forgotten = None, None, [], set(), set()
+        self.hung = set()
         self.tasks = set()  # The loop itself holds only weak references.
         self.loop = asyncio.new_event_loop()
         self.thread = threading.Thread(target=self.loop.run_forever, daemon=True)
@@ -79,6 +83,7 @@ class Gateway:
     async def relay(self, reader, writer):
         self.tasks.add(asyncio.current_task())
         self.arrivals.append(writer.get_extra_info("sockname")[0])
+        self.forgotten |= {writer} if self.arrivals[-1] in self.hung else set()
         there = await asyncio.open_connection("127.0.0.1", self.behind, ssl=self.tls_behind)
         self.writers |= {writer, there[1]}
         await asyncio.gather(self.pipe(reader, there[1], writer), self.pipe(there[0], writer, writer))

@@ -128,9 +128,11 @@ static int io_close(Sockbuf_IO_Desc *desc)
 /* Fail with ERROR_TIMEOUT or ERROR_UNAVAILABLE, whatever libldap reports. */
 static enum error fail_lost(const struct ldap_link *link, struct reason *why)
 {
-    return deadline_left_ms(&link->deadline) == 0
-               ? fail(why, ERROR_TIMEOUT, "it does not respond in time")
-               : fail(why, ERROR_UNAVAILABLE, "it closed the connection");
+    if (deadline_left_ms(&link->deadline) > 0) {
+        return fail(why, ERROR_UNAVAILABLE, "it closed the connection");
+    }
+    socket_note_timeout(link->fd);
+    return fail(why, ERROR_TIMEOUT, "it does not respond in time");
 }
 
 /* Wait for the response to a request; *out is never NULL after OK. */
@@ -235,9 +237,11 @@ static enum error shake_hands(struct ldap_link *link, struct bytes ca, const cha
     if (got == 1) {
         return OK;
     }
-    return deadline_left_ms(&link->deadline) == 0
-               ? fail(why, ERROR_TIMEOUT, "it does not respond in time (TLS)")
-               : server_trust_explain(ssl, why);
+    if (deadline_left_ms(&link->deadline) > 0) {
+        return server_trust_explain(ssl, why);
+    }
+    socket_note_timeout(link->fd);
+    return fail(why, ERROR_TIMEOUT, "it does not respond in time (TLS)");
 }
 
 static enum error set_up(struct ldap_link *link, const struct ldap_server *server, struct bytes ca,
@@ -324,6 +328,7 @@ void ldap_link_close(struct ldap_link *link)
 void ldap_link_until(struct ldap_link *link, uint64_t until_ms)
 {
     link->deadline.until_ms = until_ms;
+    socket_reuse(link->fd);
 }
 
 /* --- requests --------------------------------------------------------------------------------- */

@@ -19,6 +19,7 @@
 #include "node/core/control/control.h"
 #include "node/core/control/periodic.h"
 #include "node/core/control/troubles.h"
+#include "node/core/peers/outbound_rules.h"
 #include "node/core/peers/peers.h"
 #include "node/core/peers/probe.h"
 #include "node/core/peers/request.h"
@@ -299,6 +300,7 @@ static void tick(struct periodic *job)
         uv_sleep(20);
     }
     resolver_refresh();
+    outbound_rules_prepare(reporter->worker->catalog);
     control_status(reporter->worker->control, &log);
     report.troubles = own_troubles(reporter->worker, &log);
     look_at_members(reporter, &log, &report);

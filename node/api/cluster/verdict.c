@@ -81,7 +81,9 @@ const struct problem_words problem_words[PROBLEM_KINDS_N] = {
          "restart "
          "the node. If the files are gone for good, run caisson scrub run on that node.",
          true},
-    [PROBLEM_LOG_LINK] = {"log_link", "All nodes must reach each other on this port.", true},
+    [PROBLEM_LOG_LINK] =
+        {"log_link",
+         "All nodes must resolve each other's names, and reach each other on this port.", true},
     [PROBLEM_CONTENT_LINK] =
         {"content_link",
          "All nodes must reach each other on this port, or pushes of layers may fail.", true},

@@ -39,6 +39,7 @@ static enum error find_addresses(struct dial *dial, const struct url_place *plac
     if (error != OK) {
         return error;
     }
+    dial->has_other_addresses |= found.n > 1;
     buffer_init(&entry, sizeof *place + (size_t)RESOLVER_FOUND_MAX * RESOLVED_MAX);
     buffer_print(&entry, "+%s:%u", place->host, place->port); /* "+": libcurl may forget it. */
     for (size_t i = 0; i < found.n; i++) {
@@ -171,6 +172,7 @@ static bool notice_connection(struct dial *dial)
 
         if (is_open(attempt) && getpeername(attempt->fd, (struct sockaddr *)&peer, &size) == 0) {
             dead_address_note((const struct sockaddr *)&attempt->address, false);
+            dial->accepted_by = attempt->address;
             stop_stepping(dial);
             dial->patient_until_ms = 0;
             dial->is_accepted = true;
@@ -250,6 +252,7 @@ void dial_init(struct dial *dial, CURL *easy, const struct dial_options *options
                           .timeout_ms = stretched(options->timeout_ms),
                           .patience_ms = options->patience_ms,
                           .sends_once = options->sends_once,
+                          .avoids_hung = options->avoids_hung,
                           .has_alternative = options->has_alternative};
     list_init(&dial->link);
     curl_easy_setopt(easy, CURLOPT_URL, options->url);
@@ -360,6 +363,9 @@ bool dial_is_looking(const struct dial *dial)
 void dial_note_timeout(const struct dial *dial)
 {
     kept_connections_doubt(dial->server.host, dial->server.port);
+    if (dial->avoids_hung && dial->is_accepted && dial->has_other_addresses) {
+        dead_address_note((const struct sockaddr *)&dial->accepted_by, true);
+    }
 }
 
 void dial_end(struct dial *dial)

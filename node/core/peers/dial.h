@@ -47,6 +47,8 @@ struct dial_options {
     /* libcurl repeats a request if a kept connection closes without a response. This prevents that,
      * and uses a kept connection only if it has just worked. */
     bool sends_once;
+    /* After a timeout, later transfers prefer the other addresses of the server. */
+    bool avoids_hung;
 };
 
 /* Embedded in the owner of the transfer. */
@@ -60,12 +62,13 @@ struct dial {
     struct list *connecting, link;
     struct url_place server, proxy; /* The host of the proxy is empty if there is none. */
     struct curl_slist *addresses, host_header;
-    struct dial_attempt attempts[2]; /* For IPv4 and IPv6, which libcurl tries side by side. */
+    struct dial_attempt attempts[2];     /* For IPv4 and IPv6, which libcurl tries side by side. */
+    struct sockaddr_storage accepted_by; /* If is_accepted. */
     uint64_t began_ms, connect_ms, timeout_ms, patience_ms;
     uint64_t patient_until_ms; /* 0: no limit, or the second try has not begun. */
     unsigned n_fresh_starts;
-    bool is_looking, is_lookup_late, is_accepted, sends_once;
-    bool has_alternative, has_passed_over, has_found_dead, is_patient;
+    bool is_looking, is_lookup_late, is_accepted, sends_once, avoids_hung;
+    bool has_alternative, has_other_addresses, has_passed_over, has_found_dead, is_patient;
     bool uses_login_name, has_changed_name;
     char detail[CURL_ERROR_SIZE]; /* libcurl's sentence. */
     struct reason failure;

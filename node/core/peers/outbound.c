@@ -239,8 +239,12 @@ static curl_socket_t open_cb(void *data, curlsocktype purpose, struct curl_socka
 
     (void)purpose;
     if (!way->has_proxy) {
-        way->refused = outbound_judge(way->rules, &address->addr, &way->refusal);
-        if (way->refused != OK) {
+        enum error error = outbound_judge(way->rules, &address->addr, &way->refusal);
+
+        /* If another address is allowed, its fault is the one to report. */
+        way->has_allowed |= error == OK;
+        way->refused = way->has_allowed ? OK : error;
+        if (error != OK) {
             return CURL_SOCKET_BAD;
         }
     }
@@ -337,6 +341,7 @@ void outbound_way_choose(struct outbound_way *way, const struct outbound_rules *
     if (way->has_proxy) {
         way->refused = judge_name(rules, url, &way->has_proxy, &way->refusal);
     }
+    options.avoids_hung = true;
     options.proxy = way->has_proxy ? rules->proxy.url : NULL;
     way->lacks_cas = has_tls(url);
     way->lacks_proxy_cas = way->has_proxy && has_tls(rules->proxy.url);

@@ -80,6 +80,7 @@ struct outbound_way {
     struct curl_loop *curl;
     const char *ca_file, *ca_setting;
     bool lacks_cas, lacks_proxy_cas, lacks_proxy_login; /* The files that are still to be read. */
+    bool has_allowed;                                   /* The rules have allowed an address. */
     struct file_read read;
     struct curl_cas cas;
 };

@@ -14,13 +14,15 @@
 #include <stdio.h>
 #include <strings.h>
 
+#define ADDRESS_TEXT 80
+
 static bool has_address(const struct member_record *member, const struct sockaddr *address)
 {
     const struct bytes addresses[] = {member->raft_address, member->data_address,
                                       member->client_address};
     struct sockaddr_storage own;
     struct reason why;
-    char text[80];
+    char text[ADDRESS_TEXT];
 
     for (size_t i = 0; i < 3; i++) {
         snprintf(text, sizeof text, "%.*s", BYTES_ARG(addresses[i]));
@@ -45,6 +47,22 @@ static bool is_own(void *data, const struct sockaddr *address)
     }
     catalog_read_end(&txn);
     return is_found;
+}
+
+void outbound_rules_prepare(struct catalog *catalog)
+{
+    struct member_record member;
+    struct catalog_txn txn;
+    char text[ADDRESS_TEXT];
+
+    catalog_read(catalog, &txn);
+    MEMBER_FOR_EACH (member, &txn) {
+        snprintf(text, sizeof text, BYTES_FMT, BYTES_ARG(member.client_address));
+        resolver_prepare(text);
+        snprintf(text, sizeof text, BYTES_FMT, BYTES_ARG(member.data_address));
+        resolver_prepare(text);
+    }
+    catalog_read_end(&txn);
 }
 
 /* True for "node-1" and "node-1.example": nodes are named after their machines. */

@@ -8,6 +8,10 @@ struct catalog;
 struct config;
 struct outbound_rules;
 
+/* Starts to look up the names of the members. Until it knows a name, a node refuses that member's
+ * ports at every address. */
+void outbound_rules_prepare(struct catalog *catalog);
+
 /* The common rules: the proxy and this cluster's own ports, without networks, setting and CAs.
  * config and catalog are borrowed. */
 void outbound_rules_common(const struct config *config, struct catalog *catalog,

@@ -16,6 +16,7 @@
 
 #define SLICE_MS       200u /* The stop of the node is noticed within this. */
 #define LOOKUP_STEP_US 2000u
+#define FORGOTTEN_MS   2000u /* Linux sends a segment four times within this. */
 
 /* --- time ------------------------------------------------------------------------------------- */
 
@@ -107,6 +108,7 @@ static enum error try_each(struct target *target, bool is_patient, const struct 
 {
     enum error error = fail(why, ERROR_UNAVAILABLE, "the name %s has no address", target->host);
     const union ip_address *at = target->addresses.all;
+    bool has_allowed = false;
 
     for (size_t n = target->addresses.n; n > 0 && error != OK; n--, at++) {
         uint64_t part_ms = deadline_left_ms(deadline) / n;
@@ -114,10 +116,15 @@ static enum error try_each(struct target *target, bool is_patient, const struct 
         const struct deadline part = {clock_monotonic_ms() + (is_cut ? DEAD_ADDRESS_MS : part_ms),
                                       deadline->is_over};
 
-        error = judge(target, at, why);
-        if (error == OK && !is_patient && dead_address_is_known(&at->any)) {
+        /* If another address is allowed, its fault is the one to report. */
+        if (judge(target, at, has_allowed ? NULL : why) != OK) {
+            error = has_allowed ? error : ERROR_DENIED;
+            continue;
+        }
+        has_allowed = true;
+        if (!is_patient && dead_address_is_known(&at->any)) {
             error = ERROR_TIMEOUT;
-        } else if (error == OK) {
+        } else {
             error = connect_to(at, &part, fd, why);
             dead_address_note(&at->any, error == ERROR_TIMEOUT);
         }
@@ -147,4 +154,21 @@ enum error socket_connect(const char *host, unsigned port, const struct outbound
         error = try_each(&target, true, deadline, fd, why);
     }
     return error;
+}
+
+void socket_reuse(int fd)
+{
+    const unsigned limit_ms = FORGOTTEN_MS;
+
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &limit_ms, sizeof limit_ms);
+}
+
+void socket_note_timeout(int fd)
+{
+    union ip_address peer;
+    socklen_t size = sizeof peer;
+
+    if (getpeername(fd, &peer.any, &size) == 0) {
+        dead_address_note(&peer.any, true);
+    }
 }

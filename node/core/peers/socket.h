@@ -29,5 +29,11 @@ bool socket_wait(int fd, short events, const struct deadline *deadline);
 enum error socket_connect(const char *host, unsigned port, const struct outbound_rules *rules,
                           bool only_loopback, const struct deadline *deadline, int *fd,
                           struct reason *why) MUST_USE;
+/* Call this before a further request. A firewall may have forgotten the connection, which then
+ * fails early enough for a new one. A slow server still acknowledges the request, and is awaited.
+ */
+void socket_reuse(int fd);
+/* The server did not respond in time, so later connections prefer its other addresses. */
+void socket_note_timeout(int fd);
 
 #endif

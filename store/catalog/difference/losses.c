@@ -168,8 +168,8 @@ static void set_untagged(const struct change *change, json_t *members, json_t *l
         if (bytes_starts_with(glob, BYTES_LITERAL("untagged "))) {
             json_t *start;
 
-            glob = bytes_slice(glob, strlen("untagged "),
-                               glob.size - (json_is_integer(value) ? strlen("_milliseconds") : 0));
+            glob = bytes_slice(glob, strlen("untagged "), glob.size);
+            glob.size -= json_is_integer(value) ? strlen("_milliseconds") : 0;
             start =
                 json_sprintf("in " BYTES_FMT ", untagged manifests older than", BYTES_ARG(glob));
             set_lifetime(lifetimes, json_string_value(start),

@@ -32,7 +32,8 @@ class Case:
     is_linted: bool = False  # The warning needs no cluster.
 
 
-GOOD = pipeline(approvals(groups=["group:leads"], min=2))
+LEADS = {"kind": "group", "name": "leads", "members": ["ann", "bob"], "grants": ["approve:prod/**"]}
+GOOD = pipeline(approvals(users=["group:leads"], min=2))
 CASES = {
     "months": Case(
         "within: 6m means 6 minutes; for 6 months, write 180d",
@@ -53,7 +54,7 @@ CASES = {
         "pushes will be rejected", {"kind": "quota", "name": "team/**", "max_bytes": "1GiB"}, {"max_bytes": "1MiB"},
         "quota update team/** --bytes 1MiB", {"max_bytes": "1MiB"}),
     "a cache that shrinks": Case(
-        "the least recently used images will be deleted until 1 MiB remain",
+        "the least recently used images will be deleted until 1.0 MiB remain",
         {"kind": "cache", "name": "cache/**", "max_bytes": "1GiB"}, {"max_bytes": "1MiB"},
         "cache update cache/** --bytes 1MiB", {"max_bytes": "1MiB"}),
     "a deny rule that goes": Case(
@@ -61,11 +62,11 @@ CASES = {
         {"kind": "robot", "name": "bot", "person": "ann", "deny": ["pull:prod/**"]}, {"deny": []},
         "access revoke bot pull:prod/** --deny"),
     "too few approvers": Case(
-        "gate people", {"kind": "group", "name": "leads", "members": ["ann", "bob"]}, {"members": ["ann"]},
+        "the gate people of stage prod can no longer pass", LEADS, {"members": ["ann"]},
         "group update leads --remove-member bob"),
-    "a gate that nobody can pass": Case("cannot pass", GOOD, pipeline(approvals(groups=["group:leads"], min=3))),
+    "a gate that nobody can pass": Case("cannot pass", GOOD, pipeline(approvals(users=["group:leads"], min=3))),
     "a mistyped group": Case("'group:laeds', but there is no such group", GOOD,
-                             pipeline(approvals(groups=["group:laeds"]))),
+                             pipeline(approvals(users=["group:laeds"]))),
     "no approval": Case("stage prod is the final stage, but requires no approval", GOOD, pipeline(), is_linted=True),
 }
 
@@ -76,10 +77,7 @@ def node(binary):
     with contextlib.closing(caisson.Cluster(nodes=1)) as cluster:
         for name in ("ann", "bob"):
             expect(cluster.call(1, f"/api/v1/users/{name}", "PUT", {"password": f"the password of {name}"}), 201)
-        apply(cluster, {"kind": "group", "name": "leads", "members": ["ann", "bob"], "grants": ["approve:prod/**"]}, GOOD,
-              CASES["a cache that shrinks"].before)
-        for repository in ("team/app", "cache/app"):
-            cluster.push_image(1, repository, "1", "x" * 2**21)
+        apply(cluster, LEADS, GOOD)
         yield cluster
 
 
@@ -97,6 +95,12 @@ def apply(node, *documents):
     return run(node, "apply", "-f", file_of(node, *documents), "--yes")
 
 
+def prepare(node, case):
+    assert count(case.warning, apply(node, case.before)) == 0
+    if "max_bytes" in case.before:
+        node.push_image(1, case.before["name"].replace("**", "app"), "1", "x" * 2**21)
+
+
 def count(warning, text):
     return re.sub(r"\s+", " ", text).lower().count(warning.lower())
 
@@ -107,7 +111,7 @@ def test_options_files_and_dry_runs_warn_alike(node, case):
     ways = [["apply", "-f", node.dir / "settings.yaml"], *([shlex.split(case.options)] if case.options else [])]
     for way in ways:
         for how in ("--dry-run", "--yes"):
-            assert count(case.warning, apply(node, case.before)) == 0
+            prepare(node, case)
             file_of(node, after)
             printed = run(node, *way, how)
             assert count(case.warning, printed) == 1, (way, how, printed)
@@ -119,7 +123,7 @@ def test_options_files_and_dry_runs_warn_alike(node, case):
 def test_the_web_ui_warns_alike(node, open_browser):
     page = open_browser(node.url(1)).log_in(node.admin)
     for case in (case for case in CASES.values() if case.form):
-        apply(node, case.before)
+        prepare(node, case)
         page.go(f"#/setting/{case.before['kind']}/{case.before['name']}", "pre", f"kind: {case.before['kind']}")
         page.script("for (const [name, text] of arguments[0]) { document.forms.setting.elements[name].value = text; }"
                     "document.forms.setting.requestSubmit();", list(case.form.items()))

@@ -241,6 +241,22 @@ def refused_port(scene, attempt):
     expect_cause(scene, attempt, "Connection refused")
 
 
+def refused_port_beside_unusable_ipv6(scene, attempt):
+    scene.names.more = ["fe80::1"]  # Without an interface, no packet can go there.
+    scene.cluster.restart(1)
+    scene.cluster.wait_ready()
+    refused_port(scene, attempt)
+
+
+def hung_first_address(scene, attempt):
+    scene.names.more, scene.gateway.hung = ["127.0.0.2"], {"127.0.0.1"}
+    scene.cluster.restart(1)
+    scene.cluster.wait_ready()
+    n_before = len(scene.gateway.arrivals)
+    caisson.wait_until(lambda: attempt()[0], 45, "it works again")
+    assert scene.gateway.arrivals[n_before] == "127.0.0.1" and scene.gateway.arrivals[-1] == "127.0.0.2"
+
+
 def expired_certificate(scene, attempt):
     scene.show("expired.pem")
     expect_cause(scene, attempt, "expired")
@@ -253,12 +269,15 @@ def misnamed_certificate(scene, attempt):
 
 KINDS = (by_command, by_backup, by_import, by_remote, by_proxy, by_webhook, by_issuer, by_directory, by_bucket, by_join)
 FAULTS = (dead_first_name_server, deleted_name, changed_address, forgotten_connections, refused_port,
-          expired_certificate, misnamed_certificate)
+          refused_port_beside_unusable_ipv6, expired_certificate, misnamed_certificate)
 SAMPLE = {(by_remote, dead_first_name_server), (by_command, refused_port), (by_webhook, expired_certificate),
           (by_proxy, deleted_name), (by_issuer, misnamed_certificate)}
 # A join verifies the cluster's own CA, and no name.
 CASES = [pytest.param(*case, marks=() if case in SAMPLE else pytest.mark.long, id="-".join(f.__name__ for f in case))
          for case in itertools.product(KINDS, FAULTS) if case[0] != by_join or "certificate" not in case[1].__name__]
+# Only a node lives long enough to remember an address.
+CASES += [pytest.param(kind, hung_first_address, marks=pytest.mark.long, id=f"{kind.__name__}-hung_first_address")
+          for kind in (by_remote, by_webhook, by_issuer, by_directory)]
 
 
 @pytest.mark.parametrize("kind, fault", CASES)

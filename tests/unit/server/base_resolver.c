@@ -177,6 +177,21 @@ static bool may_be(const char *address, const char *literal)
     return resolver_may_be(address, (const struct sockaddr *)&wanted);
 }
 
+static void test_resolver__a_name_is_looked_up_before_a_guard_asks(void **state)
+{
+    unsigned n_before = fake_times_asked();
+
+    (void)state;
+    fake_names_lead_to("10.0.0.1", "10.0.0.2");
+    resolver_prepare("prepared.test:5000");
+    for (int i = 0; fake_times_asked() == n_before; i++) {
+        assert_true(i < WAIT_MS);
+        usleep(1000);
+    }
+    expect("prepared.test:5000", "10.0.0.1:5000");
+    assert_false(may_be("prepared.test:5000", "10.0.0.7:5000"));
+}
+
 static void test_resolver__guards_know_what_is_behind_a_name(void **state)
 {
     (void)state;
@@ -205,6 +220,7 @@ int main(void)
         cmocka_unit_test(test_resolver__a_newer_answer_is_worth_a_moment),
         cmocka_unit_test(test_resolver__a_name_with_two_addresses),
         cmocka_unit_test(test_resolver__others_get_all_addresses_while_the_name_exists),
+        cmocka_unit_test(test_resolver__a_name_is_looked_up_before_a_guard_asks),
         cmocka_unit_test(test_resolver__guards_know_what_is_behind_a_name),
     };
 
