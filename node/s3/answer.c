@@ -6,6 +6,7 @@
 #include "node/s3/xml.h"
 
 #include <ctype.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
