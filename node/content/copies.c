@@ -559,7 +559,7 @@ static void copies_commit_staged(struct copies *job, const struct copies_options
     for (size_t i = 0; i < options->n_staged; i++) {
         for (size_t k = 0; k < job->n_slots; k++) {
             if (job->slots[k].member == options->staged[i]) {
-                slot_commit(&job->slots[k], options->uuid, upload_size(options->upload));
+                slot_commit(&job->slots[k], options->staged_ids[i], upload_size(options->upload));
             }
         }
     }

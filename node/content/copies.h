@@ -35,10 +35,10 @@ struct copies_options {
      * upload again once the callback runs. content is copied and stored on this node. */
     struct upload *upload;
     struct bytes content;
-    /* The id of the client's upload. The members in staged have all of its bytes under this id.
-     * NULL means that the digest was computed here. */
-    const char *uuid;
+    const char *uuid; /* The id of the client's upload. NULL: the digest was computed here. */
+    /* The members that have all of its bytes, and their ids for the upload. */
     const uint64_t *staged;
+    const char *const *staged_ids;
     size_t n_staged;
     /* Set this if the caller's command lists no holders. All holders are then reported to
      * node/content/repair.h. */

@@ -127,7 +127,8 @@ static void lane_drop(struct lane *lane, const char *text, bool is_avoided)
         relay->session->n_vacant++;
         LOG_WARN("upload %s: %s gets its copy later: %s", relay->session->uuid,
                  peers_name(relay->worker->peers, lane->member).text, text);
-        forget_upload_at(relay->worker, lane->member, relay->session->uuid);
+        forget_upload_at(relay->worker, lane->member,
+                         relay->session->targets[lane->target].id.text);
     }
 }
 
@@ -252,8 +253,8 @@ static void lane_start(struct relay *relay, size_t target)
     lane->begun_ms = clock_monotonic_ms();
     lane->is_running = true;
     relay->n_running++;
-    snprintf(path, sizeof path, "/internal/v1/uploads/%s?offset=%" PRIu64, relay->session->uuid,
-             lane->sent);
+    snprintf(path, sizeof path, "/internal/v1/uploads/%s?offset=%" PRIu64,
+             relay->session->targets[target].id.text, lane->sent);
     peer_request_init(&lane->request, lane->member, "PUT", path, &events);
     peer_request_header(&lane->request, UPLOAD_USER_HEADER, bytes_of_string(relay->session->actor));
     peer_request_stream(&lane->request, -1);

@@ -6,9 +6,9 @@
 /* Forwards the body of one client request (a PATCH, PUT or POST) to the session's targets as it
  * arrives: PUT /internal/v1/uploads/{uuid}?offset=N, one request per target and client request. A
  * target that fails or stalls for too long is dropped from the session. In a large upload, another
- * member takes its place, and catches up from the upload's file while the client is slowed down.
- * Otherwise one gets the whole copy at the end (node/content/copies.h). At most RELAY_FULL bytes
- * and one piece are queued for each target. */
+ * member, or the same one once it is back, takes its place, and catches up from the upload's file
+ * while the client is slowed down. Otherwise one gets the whole copy at the end
+ * (node/content/copies.h). At most RELAY_FULL bytes and one piece are queued for each target. */
 
 struct piece;
 struct relay;

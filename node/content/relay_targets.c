@@ -69,6 +69,19 @@ static void leave_out_leaving(struct worker *worker, uint64_t *ids, size_t n)
     }
 }
 
+static void add_target(struct worker *worker, struct session *session, uint64_t member)
+{
+    struct session_target target = {.member = member, .is_alive = true};
+
+    memcpy(target.id.text, session->uuid, sizeof target.id.text);
+    for (size_t i = 0; i < session->n_targets; i++) {
+        if (session->targets[i].member == member) {
+            target.id = upload_id_random(peers_self(worker->peers));
+        }
+    }
+    session->targets[session->n_targets++] = target;
+}
+
 static void fill_vacancies(struct worker *worker, struct session *session,
                            const struct placement *placement, struct replication_setting setting,
                            bool counts_self)
@@ -82,12 +95,12 @@ static void fill_vacancies(struct worker *worker, struct session *session,
     leave_out_leaving(worker, ids, n);
     for (const struct session_target *at = session->targets;
          at < session->targets + session->n_targets; at++) {
-        for (size_t i = 0; i < n; i++) { /* A dropped target refuses this upload. */
-            ids[i] = ids[i] == at->member ? 0 : ids[i];
-        }
         if (at->is_alive) {
             covered[n_covered++] = at->member;
         }
+    }
+    for (size_t i = 0; i < n; i++) {
+        ids[i] = members_contain(covered, n_covered, ids[i]) ? 0 : ids[i];
     }
     for (; session->n_vacant > 0 && session->n_targets < UPLOAD_TARGETS_MAX; session->n_vacant--) {
         size_t chosen = choose_next(worker, placement, zones_needed, covered, n_covered, ids, n);
@@ -95,7 +108,7 @@ static void fill_vacancies(struct worker *worker, struct session *session,
         if (chosen == n) {
             break;
         }
-        session->targets[session->n_targets++] = (struct session_target){ids[chosen], true};
+        add_target(worker, session, ids[chosen]);
         covered[n_covered++] = ids[chosen];
         ids[chosen] = 0;
     }
@@ -135,16 +148,14 @@ void relay_choose_more(struct worker *worker, struct session *session)
 void relay_checkin(struct worker *worker, struct session *session)
 {
     struct session_target targets[UPLOAD_TARGETS_MAX];
-    char uuid[UPLOAD_UUID_SIZE + 1];
     size_t n = session->n_targets;
 
     /* Other threads may use the session's other fields. */
     memcpy(targets, session->targets, sizeof targets);
-    memcpy(uuid, session->uuid, sizeof uuid);
     if (session_checkin(session, &worker->loop)) {
         for (size_t i = 0; i < n; i++) {
             if (targets[i].is_alive) {
-                forget_upload_at(worker, targets[i].member, uuid);
+                forget_upload_at(worker, targets[i].member, targets[i].id.text);
             }
         }
     }

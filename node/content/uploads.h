@@ -78,6 +78,9 @@ struct session_target {
     uint64_t member;
     bool is_alive; /* It was not dropped. */
     uint64_t size; /* The bytes that it has confirmed, which may be fewer than the session has. */
+    /* Its id for the upload. A member refuses an id after it was dropped, so it then gets a new
+     * one. */
+    struct upload_id id;
 };
 
 struct session {

@@ -50,14 +50,15 @@ static enum error leave_file(struct session *session, char name[UPLOAD_LEFT_MAX]
     return upload_leave(upload, name, why);
 }
 
-/* Packs the targets that have all size bytes of an open session. */
+/* Packs the targets that have all size bytes of an open session, under its own id. */
 static void pack_targets(struct buffer *out, const struct session *session, uint64_t size)
 {
     uint64_t members[UPLOAD_TARGETS_MAX];
     size_t n = 0;
 
     for (size_t i = 0; session->state == SESSION_OPEN && i < session->n_targets; i++) {
-        if (session->targets[i].is_alive && session->targets[i].size == size) {
+        if (session->targets[i].is_alive && session->targets[i].size == size &&
+            strcmp(session->targets[i].id.text, session->uuid) == 0) {
             members[n++] = session->targets[i].member;
         }
     }
@@ -221,8 +222,10 @@ static void return_open(struct session *session, const struct left_session *left
         session->upload = upload;
     }
     for (size_t i = 0; i < left->n_targets; i++) {
-        session->targets[session->n_targets++] =
-            (struct session_target){left->targets[i], true, left->size};
+        struct session_target *target = &session->targets[session->n_targets++];
+
+        *target = (struct session_target){left->targets[i], true, left->size};
+        memcpy(target->id.text, session->uuid, sizeof target->id.text);
     }
     session->n_vacant = left->n_targets == 0;
     session_link(session);

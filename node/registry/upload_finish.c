@@ -164,10 +164,12 @@ static void store_copies(struct upload_request *request)
 {
     struct session *session = request->session;
     uint64_t staged[UPLOAD_TARGETS_MAX];
+    const char *staged_ids[UPLOAD_TARGETS_MAX];
     struct copies_options options = {.digest = request->digest,
                                      .repository = exchange_parameter(request->exchange, "name"),
                                      .uuid = session->uuid,
-                                     .staged = staged};
+                                     .staged = staged,
+                                     .staged_ids = staged_ids};
 
     if (is_repair(request)) {
         options.repository = bytes_of_string(session->repository);
@@ -177,6 +179,7 @@ static void store_copies(struct upload_request *request)
         options.upload = options.content.size > 0 ? NULL : session->upload;
         for (size_t i = 0; i < session->n_targets && upload_size(session->upload) > 0; i++) {
             if (session->targets[i].is_alive) {
+                staged_ids[options.n_staged] = session->targets[i].id.text;
                 staged[options.n_staged++] = session->targets[i].member;
             }
         }

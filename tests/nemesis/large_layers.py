@@ -119,5 +119,15 @@ def second_node_dies_between_chunks(push):
         push.send(first, first + 1, lambda: push.cluster.kill(push.second_node()))
 
 
+def other_nodes_restart_in_turn(push):
+    part = push.size // 4
+    for first in range(0, 2 * part, part):
+        push.send(first, first + part)
+        assert push.cluster.stop(push.second_node()) == 0
+        push.cluster.start()
+        push.cluster.wait_ready()
+    push.send(2 * part, push.size)
+
+
 CASES = (repeated, resumed_after_a_restart, resumed_after_a_lost_connection, second_node_stalls_for_5_seconds,
-         second_node_hangs, second_node_dies, second_node_dies_between_chunks)
+         second_node_hangs, second_node_dies, second_node_dies_between_chunks, other_nodes_restart_in_turn)

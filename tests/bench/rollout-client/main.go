@@ -61,16 +61,21 @@ func fetch(ctx context.Context, fetcher remotes.Fetcher, wanted ocispec.Descript
 	return err
 }
 
-func pull(ctx context.Context, machine int) error {
-	transport := docker.DefaultHTTPTransport(nil)
-	transport.Proxy = nil
-	transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx, machine) }
-	client := &http.Client{Transport: transport}
-	authorizer := docker.NewDockerAuthorizer(docker.WithAuthClient(client), docker.WithAuthCreds(
-		func(string) (string, string, error) { return os.Getenv("PULL_USER"), os.Getenv("PULL_PASSWORD"), nil }))
-	resolver := docker.NewResolver(docker.ResolverOptions{
-		Hosts: docker.ConfigureDefaultRegistries(docker.WithClient(client), docker.WithAuthorizer(authorizer))})
+// Like containerd's ConfigureHosts(), this makes a new transport and login for resolving, and again for fetching.
+func hostsOf(machine int) docker.RegistryHosts {
+	return func(host string) ([]docker.RegistryHost, error) {
+		transport := docker.DefaultHTTPTransport(nil)
+		transport.Proxy = nil
+		transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx, machine) }
+		client := &http.Client{Transport: transport}
+		authorizer := docker.NewDockerAuthorizer(docker.WithAuthClient(client), docker.WithAuthCreds(
+			func(string) (string, string, error) { return os.Getenv("PULL_USER"), os.Getenv("PULL_PASSWORD"), nil }))
+		return docker.ConfigureDefaultRegistries(docker.WithClient(client), docker.WithAuthorizer(authorizer))(host)
+	}
+}
 
+func pull(ctx context.Context, machine int) error {
+	resolver := docker.NewResolver(docker.ResolverOptions{Hosts: hostsOf(machine)})
 	name, root, err := resolver.Resolve(ctx, *image)
 	if err != nil {
 		return err
