@@ -6,6 +6,8 @@
 #include "store/catalog/content/manifests.h"
 #include "tests/lib/test.h"
 
+#include <stdio.h>
+
 #define OCI   "application/vnd.oci.image.manifest.v1+json"
 #define INDEX "application/vnd.oci.image.index.v1+json"
 #define V2    "application/vnd.docker.distribution.manifest.v2+json"
