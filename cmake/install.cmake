@@ -27,7 +27,7 @@ install(FILES ${MADE}/caisson.1 ${PACKAGING}/docker-credential-caisson.1 ${PACKA
 install(FILES ${MADE}/caisson DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
 install(FILES ${MADE}/_caisson DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions)
 install(FILES ${MADE}/caisson.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/fish/vendor_completions.d)
-install(FILES README.md CONTRIBUTING.md SECURITY.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
+install(FILES README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
 # In its own folder, as in the source, so that links between pages work.
 install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR}
     FILES_MATCHING PATTERN *.md PATTERN *.png PATTERN *.svg PATTERN openapi.yaml)

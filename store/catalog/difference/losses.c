@@ -254,10 +254,12 @@ static void warn_of_webhook(const struct change *change)
     struct webhook_record record;
     struct webhook_state state;
 
+    if (catalog_webhook(change->txn, bytes_of_string(change->name), &record) != OK ||
+        !record.is_recovered || !json_is_false(json_object_get(change->is, "paused"))) {
+        return;
+    }
     catalog_webhook_state(change->txn, bytes_of_string(change->name), &state);
-    if (catalog_webhook(change->txn, bytes_of_string(change->name), &record) == OK &&
-        record.is_recovered && json_is_false(json_object_get(change->is, "paused")) &&
-        state.position != event_log_last(change->txn)) {
+    if (state.position != event_log_last(change->txn)) {
         WARN(change,
              "The webhook also receives the events that were pending when the cluster was "
              "restored or recovered. To skip those that are not sent yet, run `caisson webhook "

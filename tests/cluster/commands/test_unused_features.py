@@ -1,4 +1,4 @@
-"""People do not see features that their cluster does not use. Pipes and JSON still show everything."""
+"""People do not see features that their cluster does not use. Piped columns and JSON still show everything."""
 import contextlib
 
 import pytest
@@ -48,7 +48,7 @@ def test_the_web_ui_leaves_out_the_same(node, open_browser):
 def test_images_are_called_not_scanned_only_if_there_is_a_scanner(node):
     shown = seen(node, *DIFF)
     assert "web" in shown and "not scanned" not in shown
-    assert "is not scanned" in command.run(node, *DIFF, "--services", node=1)
+    assert "is not scanned" in seen(node, *DIFF, "--services", "-o", "json")
     command.run(node, "scanner", "create", "eye", "--tool", "trivy", "--repositories", "dev/**", "--database", "db/trivy:2",
                 "--person", node.admin[0], "--worker-file", node.dir / "worker.yaml", node=1)
     assert "is not scanned" in seen(node, *DIFF)
