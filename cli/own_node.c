@@ -13,7 +13,6 @@
 #include "node/core/local_url.h"
 #include "node/core/own_address.h"
 #include "node/core/peers/admin_route.h"
-#include "node/core/peers/blocking.h"
 #include "node/core/peers/environment_proxy.h"
 #include "node/core/peers/node_name.h"
 #include "node/core/secret_file.h"

@@ -601,9 +601,8 @@ enum error consensus_snapshot(struct consensus *consensus)
     if (consensus->life != LIFE_RUNNING || consensus->view != NULL || consensus->wants_snapshot) {
         return ERROR_BUSY;
     }
-    /* libraft checks the threshold after each entry that it applies: a leader proposes one now,
-     * and another member asks for one (raft/gossip.h). Without a leader, see raft/snapshot_alone.h.
-     */
+    /* libraft checks the threshold after each entry that it applies: a leader proposes one now, and
+     * another member asks for one (raft/gossip.h). Without a leader, see raft/snapshot_alone.h. */
     consensus->wants_snapshot = true;
     raft_set_snapshot_threshold(&consensus->raft, 1);
     if (core_leads(consensus)) {

@@ -8,7 +8,6 @@
 #include "raft/disk/commit_mark.h"
 #include "raft/disk/log_create.h"
 #include "raft/disk/log_load.h"
-#include "raft/disk/segment_image.h"
 #include "raft/disk/snapshot_file.h"
 #include "raft/disk/snapshot_list.h"
 #include "raft/disk/snapshot_reader.h"

@@ -33,9 +33,7 @@ static void warn_of(struct setting_call *call, const char *what, json_t *lost)
 
     if (n > 0) {
         cli_join(lost, " ", texts, sizeof texts);
-        edit_warn(call,
-                  "the %s %s loses %zu %s%s: %s (`caisson %s update` adds without "
-                  "replacing)",
+        edit_warn(call, "the %s %s loses %zu %s%s: %s (`caisson %s update` adds without replacing)",
                   noun, call->name, n, what, cli_plural((int64_t)n), texts, noun);
     }
     json_decref(lost);

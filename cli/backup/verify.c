@@ -11,7 +11,6 @@
 #include "cli/backup/restore_point.h"
 #include "cli/backup/state_inventory.h"
 #include "cli/cli.h"
-#include "cli/client.h"
 #include "cli/output.h"
 #include "cli/quantity.h"
 #include "cli/report.h"

@@ -23,7 +23,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 #include <uv.h>
 
 #define PATH        "/api/v1/gc"

@@ -216,8 +216,7 @@ bool cluster_advise_without_quorum(const json_t *cluster, char out[FINDING_TEXT_
     if (json_member_int(standby, "nodes", 0) == 0) {
         snprintf(out, FINDING_TEXT_MAX,
                  "Start the nodes that are down, or repair the network. " REJOIN
-                 "If the other nodes are permanently "
-                 "lost, see caisson cluster recover --help");
+                 "If the other nodes are permanently lost, see caisson cluster recover --help");
         return true;
     }
     /* In a switch-over, the other site still has votes, and whichever site remains takes over. */

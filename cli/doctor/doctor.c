@@ -25,7 +25,6 @@
 #include "cli/doctor/patterns.h"
 #include "cli/doctor/scans.h"
 #include "cli/doctor/webhooks.h"
-#include "cli/installed.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/own_node.h"

@@ -14,7 +14,6 @@
 #include "cli/drill/take_over.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 #define REPORT_EVENTS_MAX 150
 #define ERROR_CLASSES_MAX 24

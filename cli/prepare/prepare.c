@@ -239,11 +239,10 @@ static enum error finish(struct preparing *preparing, struct reason *why)
     return volume_settle(preparing->config.data_dir, why);
 }
 
-/* A new cluster starts only after its ID is in the Secret. A bootstrap, recovery or restore
- * writes three things in order: a marker in the data directory (the note of
- * cli/prepare/volume.h), the node's files, and the Secret. After a crash, the marker lets the
- * pod finish these steps without deleting anything. If another pod writes the Secret first, the
- * slower pod stops. */
+/* A new cluster starts only after its ID is in the Secret. A bootstrap, recovery or restore writes
+ * three things in order: a marker in the data directory (the note of cli/prepare/volume.h), the
+ * node's files, and the Secret. After a crash, the marker lets the pod finish these steps without
+ * deleting anything. If another pod writes the Secret first, the slower pod stops. */
 static enum error write_secret(struct preparing *preparing, struct reason *why)
 {
     const struct volume *volume = &preparing->volume;

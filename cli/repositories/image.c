@@ -88,8 +88,7 @@ static int note_coverage(const json_t *document)
     if (unscanned > 0 && is_said) {
         cli_note("an image is scanned only if a scanner covers its repository (see `caisson "
                  "scanner list`), and a platform that a remote has not fetched is not scanned "
-                 "until you pull it; "
-                 "`caisson scan show IMAGE` lists these platforms");
+                 "until you pull it; `caisson scan show IMAGE` lists these platforms");
     }
     if (outdated > 0 && is_said) {
         cli_note("%lld %s scanned with an older database, which may lack the vulnerability: scan "

@@ -6,7 +6,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "node/access/access.h"
 #include "store/catalog/access/account_name.h"
 
 #include <strings.h>

@@ -17,8 +17,6 @@
 #include "store/catalog/content/read_only.h"
 #include "store/catalog/content/rules.h"
 
-#include <stdio.h>
-
 #define TEXT_MAX 2048
 
 /* --- grants ----------------------------------------------------------------------------------- */

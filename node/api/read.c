@@ -9,7 +9,6 @@
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
-#include "store/catalog/content/rules.h"
 #include "store/catalog/table.h"
 
 bool query_seconds(struct exchange *exchange, const char *key, uint64_t max, uint64_t *out)

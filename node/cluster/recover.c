@@ -33,7 +33,6 @@
 #include "store/catalog/bucket/bucket.h"
 #include "store/catalog/bucket/objects.h"
 #include "store/catalog/catalog_read.h"
-#include "store/catalog/content/holders.h"
 #include "store/catalog/events/webhooks.h"
 #include "store/catalog/machine/catalog.h"
 #include "store/catalog/members.h"
@@ -48,7 +47,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #define PEM_MAX       (64u * 1024)

@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "node/access/access.h"
 #include "node/core/route.h"
-#include "node/core/worker.h"
 #include "node/http/anonymous.h"
 #include "node/http/exchange.h"
 #include "node/http/fair.h"

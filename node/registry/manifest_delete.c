@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "base/failpoint.h"
 #include "base/memory.h"
-#include "base/pack.h"
 #include "node/core/control/control.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/applied_wait.h"

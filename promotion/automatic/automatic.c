@@ -17,7 +17,6 @@
 #include "promotion/record/attachment.h"
 #include "promotion/record/item_tags.h"
 #include "promotion/record/promotion.h"
-#include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/index_parts.h"
 #include "store/catalog/content/manifests.h"

@@ -278,8 +278,7 @@ static void warn_of_end(const struct succession *succession, size_t i, json_t *w
             warnings,
             json_sprintf(
                 "no stage of pipeline %s takes over the revisions of stage %s, so they can "
-                "no longer be listed, reported or rolled back to: export its report "
-                "first%s",
+                "no longer be listed, reported or rolled back to: export its report first%s",
                 succession->after->name, stage->name,
                 catalog_level(succession->txn) < LEVEL_RELEASES
                     ? ", or upgrade all nodes before you rename a stage"

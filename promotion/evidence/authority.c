@@ -226,8 +226,7 @@ enum error authority_check_revoked(const struct authority *authority, STACK_OF(X
         if (now_ms >= next_ms) {
             return evidence_refuse(
                 refusal, "REVOCATION_LIST_EXPIRED",
-                "the revocation list of %s is too old; put a new one into crls of the "
-                "root %s",
+                "the revocation list of %s is too old; put a new one into crls of the root %s",
                 name, authority->id);
         }
         if (X509_CRL_get0_by_cert(crl, &entry, certificate) != 0) {

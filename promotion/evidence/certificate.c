@@ -80,8 +80,7 @@ static enum error check_key(const struct trust *trust, const X509 *certificate,
             EVP_PKEY_eq(X509_get0_pubkey(certificate), key->key.key) == 1) {
             return evidence_refuse(
                 refusal, "KEY_REVOKED",
-                "it is signed by %s, which was revoked; sign again as somebody who is "
-                "trusted",
+                "it is signed by %s, which was revoked; sign again as somebody who is trusted",
                 key->id);
         }
     }
@@ -150,8 +149,7 @@ static enum error explain(const struct chain *chain, X509_STORE_CTX *context, co
     case X509_V_ERR_CERT_UNTRUSTED:
         return evidence_refuse(refusal, "CERTIFICATE_UNTRUSTED",
                                "the certificate of %s leads to no root of the trust; add its CA to "
-                               "roots, with the intermediate CAs, if "
-                               "it is yours",
+                               "roots, with the intermediate CAs, if it is yours",
                                name);
     case X509_V_ERR_CERT_HAS_EXPIRED:
         clock_format(time_of_asn1(X509_get0_notAfter(at)), text);

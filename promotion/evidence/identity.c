@@ -190,8 +190,7 @@ enum error identity_find(const struct trust *trust, const char *root, X509 *cert
     if (!read_issuer(certificate, names.issuer, sizeof names.issuer)) {
         return evidence_refuse(
             refusal, "CERTIFICATE_INVALID",
-            "the certificate names the issuer of a login that is no text of up to %d "
-            "characters",
+            "the certificate names the issuer of a login that is no text of up to %d characters",
             TRUST_ISSUER_MAX);
     }
     identity_address(certificate, names.subject, sizeof names.subject);

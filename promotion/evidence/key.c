@@ -6,7 +6,6 @@
 #include "base/error.h"
 #include "promotion/evidence/trust.h"
 
-#include <openssl/core_names.h>
 #include <openssl/ec.h>
 #include <openssl/ecdsa.h>
 #include <openssl/err.h>

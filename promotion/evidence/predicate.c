@@ -134,8 +134,7 @@ static enum error read_vsa(const json_t *predicate, const struct signer *signer,
     if (!signer_is_granted(signer, "verifiers", id, false)) {
         return evidence_refuse(
             refusal, "VERIFIER_UNTRUSTED",
-            "the key %s may not speak for the verifier %.200s; add it to the key's "
-            "verifiers",
+            "the key %s may not speak for the verifier %.200s; add it to the key's verifiers",
             signer->id, id);
     }
     if (result == NULL || strcmp(result, "PASSED") != 0) {

@@ -15,7 +15,6 @@
 #include "store/catalog/access/users.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
-#include "store/catalog/content/manifests.h"
 #include "store/catalog/content/platforms.h"
 #include "store/catalog/level.h"
 #include "store/catalog/stamps.h"

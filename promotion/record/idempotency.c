@@ -4,13 +4,11 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/pack.h"
-#include "promotion/record/promotion.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/table.h"
 
 /* TABLE_PROMOTION_KEYS: "k", actor, key -> [ids, request hash], and by age "t", index, actor, key
- * ->
- * "". One log entry may add several keys, so the index alone does not identify one. */
+ * -> "". One log entry may add several keys, so the index alone does not identify one. */
 
 static struct table_key name_of(struct bytes actor, struct bytes key)
 {

@@ -7,7 +7,6 @@
 #include "promotion/policy/stage_tags.h"
 #include "promotion/record/attachment.h"
 #include "promotion/releases/precedent.h"
-#include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 
 #include <stdarg.h>

@@ -16,7 +16,6 @@
 #include "raft/disk/log_load.h"
 #include "raft/disk/log_thread.h"
 #include "raft/disk/segment.h"
-#include "raft/disk/segment_image.h"
 #include "raft/disk/snapshot_file.h"
 #include "raft/disk/snapshot_list.h"
 #include "raft/disk/storage_private.h"

@@ -7,7 +7,6 @@
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "raft/disk/log_thread.h"
-#include "raft/disk/segment_image.h"
 #include "raft/disk/snapshot_file.h"
 #include "raft/disk/snapshot_list.h"
 #include "raft/disk/snapshot_reader.h"

@@ -3,13 +3,7 @@
 #include "store/blobs/blob_store.h"
 #include "store/blobs/private.h"
 
-#include <dirent.h>
-#include <fcntl.h>
-#include <limits.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <sys/statvfs.h>
-#include <unistd.h>
 
 /* Damaged and missing blobs that reads found, kept until repair takes them. */
 

@@ -7,9 +7,7 @@
 #include "store/catalog/table.h"
 #include "store/catalog/table_file.h"
 
-#include <dirent.h>
 #include <stdio.h>
-#include <unistd.h>
 
 /* The table files of a catalog: references to them, and the state in the current one. */
 

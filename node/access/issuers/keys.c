@@ -12,7 +12,6 @@
 #include "node/access/issuers/issuer.h"
 #include "node/access/issuers/jwk.h"
 #include "node/core/control/control.h"
-#include "node/core/log_time.h"
 #include "node/core/peers/outbound.h"
 #include "node/core/worker.h"
 #include "raft/consensus.h"

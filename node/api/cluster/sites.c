@@ -185,8 +185,7 @@ static enum error check_ready(struct api_call *call, const struct sites_view *vi
         view->active.n_without_bucket < view->active.n_nodes) {
         return fail(call->why, ERROR_BUSY,
                     "some content is only in the bucket, which %zu of the nodes of the site %s "
-                    "cannot reach: "
-                    "fix that first; `caisson bucket test` shows the reason",
+                    "cannot reach: fix that first; `caisson bucket test` shows the reason",
                     site->n_without_bucket, site->name);
     }
     if (site->lag_ms == SITE_LAG_UNKNOWN) {

@@ -78,8 +78,7 @@ const struct problem_words problem_words[PROBLEM_KINDS_N] = {
     [PROBLEM_MISSING_BLOBS] =
         {"missing_blobs",
          "The node fetches what the other nodes have. If a disk is not mounted, mount it and "
-         "restart "
-         "the node. If the files are gone for good, run caisson scrub run on that node.",
+         "restart the node. If the files are gone for good, run caisson scrub run on that node.",
          true},
     [PROBLEM_LOG_LINK] =
         {"log_link",

@@ -7,7 +7,6 @@
 #include "base/text/user_value.h"
 #include "promotion/gates/gate_kinds.h"
 
-#include <stdio.h>
 #include <string.h>
 
 const char *form_api_name(const struct form_field *field)

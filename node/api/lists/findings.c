@@ -40,7 +40,6 @@
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
 #include "store/catalog/table.h"
-#include "store/catalog/untagged_lifetime.h"
 
 #include <stdlib.h>
 

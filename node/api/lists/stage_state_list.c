@@ -20,7 +20,6 @@
 #include "promotion/evaluation/regate.h"
 #include "promotion/gates/gate_kinds.h"
 #include "promotion/policy/pipeline.h"
-#include "store/catalog/untagged_lifetime.h"
 
 #include <stdio.h>
 

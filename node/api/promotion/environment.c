@@ -16,7 +16,6 @@
 #include "node/http/remote_name.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
-#include "promotion/record/promotion.h"
 #include "promotion/record/revisions.h"
 #include "promotion/releases/environment.h"
 #include "promotion/releases/list_changes.h"

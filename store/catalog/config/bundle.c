@@ -10,7 +10,6 @@
 #include "store/catalog/bundle_memory.h"
 #include "store/catalog/catalog_state.h"
 #include "store/catalog/command.h"
-#include "store/catalog/content/read_only.h"
 #include "store/catalog/level.h"
 #include "store/catalog/table.h"
 #include "store/catalog/undo.h"

@@ -9,7 +9,6 @@
 #include "base/memory.h"
 #include "base/pack.h"
 #include "store/catalog/catalog_state.h"
-#include "store/catalog/command.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/table.h"
 

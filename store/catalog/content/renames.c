@@ -17,7 +17,6 @@
 #include "store/catalog/content/caches.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/deleted.h"
-#include "store/catalog/content/grace.h"
 #include "store/catalog/content/history_move.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/newest.h"

@@ -12,7 +12,6 @@
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/collection.h"
-#include "store/catalog/content/content.h"
 #include "store/catalog/content/grace.h"
 #include "store/catalog/content/retired.h"
 #include "store/catalog/keys.h"

@@ -9,7 +9,6 @@
 #include "store/catalog/access/joining.h"
 #include "store/catalog/access/keys.h"
 #include "store/catalog/access/providers.h"
-#include "store/catalog/access/robots.h"
 #include "store/catalog/access/trust.h"
 #include "store/catalog/audit/changes/records.h"
 #include "store/catalog/command.h"

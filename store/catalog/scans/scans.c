@@ -19,7 +19,6 @@
 #include "store/catalog/access/account_name.h"
 #include "store/catalog/apply.h"
 #include "store/catalog/catalog_state.h"
-#include "store/catalog/content/content.h"
 #include "store/catalog/content/grace.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/manifests.h"
