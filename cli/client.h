@@ -40,9 +40,8 @@ struct cli_client {
  * after the options are set. Returns CLI_OK, or prints a message and returns CLI_USAGE. */
 int cli_client_ready(struct cli_client *client) MUST_USE;
 
-/* Returns the password from the password file, otherwise from CAISSON_PASSWORD, otherwise an
- * empty string. The caller must wipe and free() it. On failure, prints a message and returns
- * NULL. */
+/* Returns the password from the password file, otherwise from CAISSON_PASSWORD, otherwise an empty
+ * string. The caller must wipe and free() it. On failure, prints a message and returns NULL. */
 char *cli_client_password(const struct cli_client *client);
 
 /* CLI_PATH() formats a request path into storage that is valid until the end of the enclosing

@@ -1,8 +1,6 @@
 #ifndef CLI_QUANTITY_H
 #define CLI_QUANTITY_H
 
-#include "base/error.h"
-
 #include <jansson.h>
 #include <stdint.h>
 

@@ -12,8 +12,6 @@
 /* Shared by the two halves of the guard: guard.c handles events of the inner raft_io, guard_io.c
  * the calls of libraft. Private to the guard. */
 
-struct guard;
-
 /* A write of entries on its way to the disk. */
 struct guard_append {
     struct raft_io_append request;

@@ -1,8 +1,6 @@
 #ifndef CLI_CONFIG_EFFECTS_H
 #define CLI_CONFIG_EFFECTS_H
 
-#include "base/error.h"
-
 #include <jansson.h>
 #include <stdbool.h>
 

@@ -18,8 +18,6 @@
 #include <unistd.h>
 #include <uv.h>
 
-struct drill_node;
-
 #define STOP_MS 20000
 #define POLL_MS 10
 #define TEXT    512

@@ -3,7 +3,6 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "cli/cli.h"
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -82,9 +81,6 @@ bool cli_is_pipeline_name(const char *text);
 int cli_candidate_get(const struct cli_client *client, const char *pipeline, const char *text,
                       json_t **out) MUST_USE;
 
-/* Returns the document in a reply to a request for a promotion, which an error may have as its
- * detail. It is borrowed from the reply, and NULL for other errors. */
-json_t *cli_promotion_of_reply(const struct cli_reply *reply);
 /* Like cli_request(), for a change that is safe to repeat. It is repeated for up to 15 s while the
  * cluster has no leader or a proxy answers with 502 or 504, and while the registry fetches an
  * image. The call's body is borrowed. *is_first: the first attempt was answered. */

@@ -104,7 +104,9 @@ static bool is_linked(const json_t *document)
     return json_array_size(json_object_get(document, "promotions")) > 0;
 }
 
-json_t *cli_promotion_of_reply(const struct cli_reply *reply)
+/* Returns the document in a reply to a request for a promotion, which an error may have as its
+ * detail. It is borrowed from the reply, and NULL for other errors. */
+static json_t *cli_promotion_of_reply(const struct cli_reply *reply)
 {
     const json_t *error = json_array_get(json_object_get(reply->body, "errors"), 0);
     json_t *detail = json_object_get(error, "detail");

@@ -154,7 +154,9 @@ static enum error resolve(struct source *source, const char *repository, const c
 
 /* --- manifests -------------------------------------------------------------------------------- */
 
-void layout_media_type(struct bytes body, char out[256])
+/* The media type of a manifest, as its body states it or derived from its members; "" for
+ * others. */
+static void layout_media_type(struct bytes body, char out[256])
 {
     json_t *manifest = NULL;
     const char *type = NULL;

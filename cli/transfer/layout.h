@@ -43,9 +43,6 @@ bool layout_is_signed(const struct source *source);
  * releases. ERROR_NOT_FOUND, without a reason. */
 enum error layout_read_manifest(const struct layout *layout, const struct digest *digest,
                                 struct buffer *out, struct reason *why) MUST_USE;
-/* The media type of a manifest, as its body states it or derived from its members; "" for
- * others. */
-void layout_media_type(struct bytes body, char out[256]);
 /* Read and parse a manifest, which the caller releases after OK. ERROR_CORRUPT: it is missing. */
 enum error layout_parse_manifest(const struct layout *layout, const struct digest *digest,
                                  struct manifest *out, struct reason *why) MUST_USE;

@@ -1,10 +1,8 @@
 #ifndef CLI_TRANSFER_LAYOUT_PRIVATE_H
 #define CLI_TRANSFER_LAYOUT_PRIVATE_H
 
-#include "base/bytes.h"
 #include "base/digest.h"
 #include "base/digest_set.h"
-#include "base/error.h"
 #include "cli/transfer/layout_gaps.h"
 #include "cli/transfer/signed_list.h"
 #include "cli/transfer/source.h"

@@ -13,8 +13,7 @@
 /* Sessions of browsers. A session is a text in a cookie, sealed by the cluster, so that every node
  * accepts it without storing it. It ends after SESSION_LIFE_MS without use, after SESSION_MOST_MS
  * in any case, when the key with which it began is forgotten, and when the user is removed, changes
- * the password, or logs out
- * (store/catalog/access/sessions.h). */
+ * the password, or logs out (store/catalog/access/sessions.h). */
 
 struct catalog;
 

@@ -7,10 +7,9 @@
 #include <stdint.h>
 
 /* Manages a node's use of the bucket, as worker->bucket. It exists on every node, follows the
- * bucket's record in the catalog, and does nothing while there is no record. It owns the S3
- * client, tracks whether the bucket responds and which cluster owns it, and runs the jobs of
- * this folder. Call all functions on the home worker's thread, unless their comment says
- * otherwise. */
+ * bucket's record in the catalog, and does nothing while there is no record. It owns the S3 client,
+ * tracks whether the bucket responds and which cluster owns it, and runs the jobs of this folder.
+ * Call all functions on the home worker's thread, unless their comment says otherwise. */
 
 struct bucket;
 struct bucket_record;

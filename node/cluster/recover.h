@@ -55,11 +55,10 @@ struct cluster_recovery {
 };
 
 /* ERROR_NOT_FOUND: no member lives there, it never was in a cluster, or it no longer has the state
- * before recovery->before. ERROR_BUSY: a process uses
- * the directory. ERROR_EXISTS: it needs no recovery, since it is the only member. ERROR_DENIED: the
- * cluster had removed it. ERROR_UNSUPPORTED: a newer version ran here. ERROR_CORRUPT: nothing can
- * be read. ERROR_FULL. After an error the directory is unchanged, or the next call continues from
- * there. */
+ * before recovery->before. ERROR_BUSY: a process uses the directory. ERROR_EXISTS: it needs no
+ * recovery, since it is the only member. ERROR_DENIED: the cluster had removed it.
+ * ERROR_UNSUPPORTED: a newer version ran here. ERROR_CORRUPT: nothing can be read. ERROR_FULL.
+ * After an error the directory is unchanged, or the next call continues from there. */
 enum error cluster_recover(struct cluster_recovery *recovery, struct reason *why) MUST_USE;
 
 /* Reads the report of the directory's last recovery. The caller owns *out. ERROR_NOT_FOUND: there

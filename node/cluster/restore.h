@@ -46,8 +46,7 @@ struct restore_state {
     void *data;
 };
 
-/* Is the directory vacant, or from an earlier try? Changes nothing; errors as
- * below. */
+/* Is the directory vacant, or from an earlier try? Changes nothing; errors as below. */
 enum error cluster_restore_check_directory(const char *directory, struct reason *why) MUST_USE;
 /* The rest of *restore must be zeros, and files initialized. ERROR_EXISTS: the directory has a
  * node; ERROR_FOREIGN: it has other files; ERROR_BUSY; ERROR_CORRUPT: the state is damaged;

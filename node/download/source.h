@@ -21,9 +21,8 @@ struct source_events {
     /* In order, without gaps or repetitions; never more than the blob's size. */
     void (*piece)(struct source *source, struct bytes piece);
     /* The last event. OK: all bytes arrived. ERROR_BLOB_UNKNOWN: the origin has no such blob.
-     * ERROR_DIGEST: the origin sent wrong content to the member that was asked; the received
-     * bytes are useless. ERROR_CANCELED: source_cancel(). ERROR_UNAVAILABLE: why is for the
-     * client. */
+     * ERROR_DIGEST: the origin sent wrong content to the member that was asked; the received bytes
+     * are useless. ERROR_CANCELED: source_cancel(). ERROR_UNAVAILABLE: why is for the client. */
     void (*done)(struct source *source, enum error error, const struct reason *why);
 };
 

@@ -18,9 +18,8 @@ struct event_sender *event_sender_open(struct worker *worker);
 /* Cancels the requests in progress, frees the sender, and calls closed_cb from the loop. */
 void event_sender_close(struct event_sender *sender, void (*closed_cb)(void *data), void *data);
 
-/* Gets the number of this node's delivery attempts for a webhook since the node started, by
- * result. A rejected request is counted as failed unless its event was skipped. Any thread may
- * call it. */
+/* Gets the number of this node's delivery attempts for a webhook since the node started, by result.
+ * A rejected request is counted as failed unless its event was skipped. Any thread may call it. */
 void event_sender_counts(struct event_sender *sender, struct bytes webhook,
                          uint64_t out[POST_RESULT_N]);
 

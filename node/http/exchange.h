@@ -85,10 +85,9 @@ bool exchange_is_internal(const struct exchange *exchange);
 typedef void (*exchange_body_cb)(struct exchange *exchange, struct bytes body);
 void exchange_read_body(struct exchange *exchange, size_t limit, exchange_body_cb cb);
 
-/* Receives the body in pieces, starting inside exchange_stream_body(). Each piece is borrowed
- * for the duration of the callback. Pause the body before too many pieces accumulate. end()
- * receives OK if the body is complete, ERROR_PEER if it was truncated, or ERROR_TIMEOUT if it
- * stalled. */
+/* Receives the body in pieces, starting inside exchange_stream_body(). Each piece is borrowed for
+ * the duration of the callback. Pause the body before too many pieces accumulate. end() receives OK
+ * if the body is complete, ERROR_PEER if it was truncated, or ERROR_TIMEOUT if it stalled. */
 struct exchange_sink {
     void (*piece)(struct exchange *exchange, struct bytes piece);
     void (*end)(struct exchange *exchange, enum error error);

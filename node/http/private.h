@@ -11,7 +11,6 @@
 #include "node/core/host.h"
 #include "node/http/exchange.h"
 #include "node/http/message.h"
-#include "node/http/remote_name.h"
 #include "node/http/router.h"
 #include "node/http/view.h"
 #include "node/http/virtual_name.h"

@@ -1,8 +1,6 @@
 #ifndef NODE_REGISTRY_CACHED_H
 #define NODE_REGISTRY_CACHED_H
 
-#include "base/error.h"
-
 #include <jansson.h>
 #include <stdbool.h>
 

@@ -157,9 +157,8 @@ struct s3_entry {
     const char *key;
     const char *upload; /* S3_UPLOADS only. */
     uint64_t size;      /* S3_LIST only. */
-    /* Only for S3_LIST. The object's storage class cannot be read directly, and it has no
-     * restored copy. Only a read, and not a list, reveals the archive tiers of
-     * INTELLIGENT_TIERING. */
+    /* Only for S3_LIST. The object's storage class cannot be read directly, and it has no restored
+     * copy. Only a read, and not a list, reveals the archive tiers of INTELLIGENT_TIERING. */
     bool is_archived;
 };
 

@@ -10,7 +10,6 @@
  * returns OK, ERROR_DENIED with the refusal, or an error of fetch with its sentence in the
  * refusal. */
 
-struct buffer;
 struct evidence_facts;
 struct evidence_source;
 struct verification_material;

@@ -13,8 +13,6 @@
 
 #include <stdio.h>
 
-struct promotion_item;
-
 /* "age": the time since the image was pushed or promoted into the stage that it comes from: at most
  * maxAge (an old build misses fixes), at least minAge (a time to cool down). In log time: pushing
  * an existing image again does not make it younger. If its repository came into the stage later,

@@ -1,7 +1,6 @@
 #ifndef PROMOTION_GATES_EVIDENCE_H
 #define PROMOTION_GATES_EVIDENCE_H
 
-#include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/text/document.h"

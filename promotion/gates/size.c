@@ -13,8 +13,6 @@
 
 #include <stdio.h>
 
-struct promotion_item;
-
 /* "size": no image or layer is too large, and no image has grown too much compared with the one
  * that the target's tag names now. An index is as large as its largest image, since a client pulls
  * only one. */

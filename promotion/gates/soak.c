@@ -26,8 +26,6 @@
 #include <stdio.h>
 #include <string.h>
 
-struct promotion_item;
-
 /* "soak": the time that the image has been in its stage without a break. If the target has several
  * sources, the shortest of its times in them counts. */
 

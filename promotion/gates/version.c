@@ -15,8 +15,6 @@
 
 #include <stdio.h>
 
-struct promotion_item;
-
 /* "version": a new version tag must be later than every version in the target repository; setting a
  * tag again to the image that it already names is allowed while that release is current. Other tags
  * ("stable") are ignored, but each image must get at least one version tag.

@@ -12,7 +12,6 @@
 struct command_context;
 struct pipeline;
 struct promotion_request;
-struct reason;
 
 struct automatic_opening {
     struct bytes id, key, requester; /* For a new promotion. */

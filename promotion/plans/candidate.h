@@ -11,7 +11,6 @@
  * and digest, so the same images are the same candidate in every stage and for every requester. It
  * is created by its first promotion, or earlier by a command that names it. */
 
-struct catalog_txn;
 struct command_context;
 struct command_id;
 struct pipeline;

@@ -8,7 +8,6 @@
 
 /* Pipelines in the replicated state: the document in force and all earlier ones, by number. */
 
-struct catalog_txn;
 struct command_context;
 struct pipeline;
 struct verdict_scope;

@@ -14,7 +14,6 @@
  * (promotion/record/signing_key.h), covers exactly these bytes. Apply reads the facts for gates
  * from the document once. The newest DRILLS_KEPT are kept. */
 
-struct catalog_txn;
 struct command_id;
 
 #define DRILL_DOCUMENT_MAX (128u * 1024)

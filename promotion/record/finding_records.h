@@ -8,7 +8,6 @@
 
 /* The records of findings in the catalog. Private to promotion/. */
 
-struct catalog_txn;
 struct command_context;
 
 struct finding_place {

@@ -17,7 +17,6 @@
  * way, a quarantine keeps the fingerprints of the images that it covers, and stops the promotion of
  * other manifests with the same config and layers. It does not block their pulls. */
 
-struct catalog_txn;
 struct manifest_record;
 struct platforms;
 struct promotion;

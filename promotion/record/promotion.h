@@ -11,7 +11,6 @@
  * overrides, and its outcome. The readiness of an open promotion is not stored: it also depends on
  * the time, and is evaluated from the record each time (promotion/evaluation/evaluate.h). */
 
-struct catalog_txn;
 struct unpacker;
 
 #define PROMOTION_ID_SIZE     26  /* A ULID: sorts by its time of creation. */

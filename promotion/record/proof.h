@@ -20,7 +20,6 @@
  * their hashes behind the challenge, which is the same at every member with the same copies;
  * "damaged", the digests whose copies were bad or missing. */
 
-struct catalog_txn;
 struct command_id;
 
 #define PROOF_CHALLENGE_SIZE 32

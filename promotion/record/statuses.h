@@ -9,7 +9,6 @@
  * (digest, context, reporter, scope) is kept. A report is only its reporter's claim: a gate of type
  * "status" names the reporters that it trusts. */
 
-struct catalog_txn;
 struct command_id;
 struct digest;
 

@@ -9,7 +9,6 @@
 /* The contents of a stage, now or at any instant in the past, reconstructed from the history of its
  * tags. */
 
-struct catalog_txn;
 struct pipeline;
 struct promotion_item;
 struct stage;

@@ -3,7 +3,6 @@
 
 #include "base/bytes.h"
 #include "base/digest.h"
-#include "store/catalog/name.h"
 
 /* Questions of views about the tags that releases have today. Tags that these functions return are
  * borrowed from the transaction. */

@@ -10,8 +10,6 @@
 
 /* Shared by storage.c (life, term, log) and storage_snapshot.c; no other file includes it. */
 
-struct storage_snapshot;
-
 enum incoming_state {
     INCOMING_NONE,
     INCOMING_OPEN,     /* Receiving bytes. */

@@ -257,11 +257,10 @@ enum error outcome_fail(struct outcome *outcome, enum error error, const char *f
  * ERROR_INVALID. */
 bool body_check(const struct unpacker *body, struct outcome *outcome);
 
-/* A row of a table of commands. apply decodes the body and changes tables through context->txn.
- * It must be deterministic, so it uses no clock, random numbers or I/O. The writes of a failed
- * command are undone, so apply may check a rule after it has written. A malformed body fails
- * with ERROR_INVALID, although proposers are checked beforehand and Caisson's nodes never send
- * one. */
+/* A row of a table of commands. apply decodes the body and changes tables through context->txn. It
+ * must be deterministic, so it uses no clock, random numbers or I/O. The writes of a failed command
+ * are undone, so apply may check a rule after it has written. A malformed body fails with
+ * ERROR_INVALID, although proposers are checked beforehand and Caisson's nodes never send one. */
 struct command_row {
     enum command_kind kind;
     const char *name;

@@ -57,8 +57,7 @@ bool label_change_is_empty(const struct label_change *change);
 /* Applies all but the site. Afterwards, labels may borrow the zone from change. */
 void label_change_apply(const struct label_change *change, struct member_labels *labels);
 
-/* The form in commands. Values that the setters would refuse are an
- * error of the unpacker. */
+/* The form in commands. Values that the setters would refuse are an error of the unpacker. */
 void label_change_pack(struct buffer *out, const struct label_change *change);
 void label_change_unpack(struct unpacker *in, struct label_change *out);
 

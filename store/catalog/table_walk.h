@@ -1,7 +1,6 @@
 #ifndef STORE_CATALOG_TABLE_WALK_H
 #define STORE_CATALOG_TABLE_WALK_H
 
-#include "base/bytes.h"
 #include "base/error.h"
 #include "store/catalog/table.h"
 

@@ -11,7 +11,6 @@
 /* The routes about the cluster and its members, and the parts of /metrics. */
 
 struct api_call;
-struct buffer;
 struct catalog_txn;
 struct cluster_view;
 struct member_record;

@@ -43,8 +43,7 @@ struct setting_kind {
     /* Write the command that removes an object, or nothing if it stays. NULL: these objects cannot
      * be removed. */
     api_step remove;
-    /* Removing an object may take several commands; NULL: one is
-     * enough. */
+    /* Removing an object may take several commands; NULL: one is enough. */
     bool (*has_more)(const struct command_result *result);
     /* For members that are secret in part: once put() has written its command, turn the object
      * into what answers may show. NULL: there are none. */

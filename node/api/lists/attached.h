@@ -2,7 +2,6 @@
 #define NODE_API_LISTS_ATTACHED_H
 
 #include "base/bytes.h"
-#include "base/error.h"
 
 #include <jansson.h>
 #include <stdbool.h>

@@ -1,7 +1,6 @@
 #ifndef NODE_API_LISTS_STAGE_STATE_H
 #define NODE_API_LISTS_STAGE_STATE_H
 
-#include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "promotion/evidence/severity.h"

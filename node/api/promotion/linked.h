@@ -18,7 +18,6 @@
 
 struct command_id;
 struct digest;
-struct promotion;
 struct promotion_call;
 struct promotion_result;
 

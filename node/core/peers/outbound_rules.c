@@ -111,8 +111,10 @@ static const char *given(const char *text)
     return text[0] != '\0' ? text : NULL;
 }
 
-void outbound_rules_common(const struct config *config, struct catalog *catalog,
-                           struct outbound_rules *out)
+/* The common rules: the proxy and this cluster's own ports, without networks, setting and CAs.
+ * config and catalog are borrowed. */
+static void outbound_rules_common(const struct config *config, struct catalog *catalog,
+                                  struct outbound_rules *out)
 {
     *out = (struct outbound_rules){
         .proxy = {.url = given(config->outbound_proxy),

@@ -12,10 +12,6 @@ struct outbound_rules;
  * ports at every address. */
 void outbound_rules_prepare(struct catalog *catalog);
 
-/* The common rules: the proxy and this cluster's own ports, without networks, setting and CAs.
- * config and catalog are borrowed. */
-void outbound_rules_common(const struct config *config, struct catalog *catalog,
-                           struct outbound_rules *out);
 /* All rules for directories and issuers. */
 void outbound_rules_access(const struct config *config, struct catalog *catalog,
                            struct outbound_rules *out);

@@ -54,8 +54,10 @@ static void made_cb(struct control_propose *propose, enum error error,
     exchange_release(exchange);
 }
 
-void cluster_key_ensure(struct exchange *exchange, key_encoder encode,
-                        void (*cb)(struct exchange *exchange))
+/* Propose a new key, then continue the request with cb: the cluster then has a key, this one or an
+ * earlier one. After an error, the exchange is answered and cb is not called. */
+static void cluster_key_ensure(struct exchange *exchange, key_encoder encode,
+                               void (*cb)(struct exchange *exchange))
 {
     struct key_request *request = memory_zero(sizeof *request);
 

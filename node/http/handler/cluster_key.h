@@ -14,10 +14,6 @@ typedef void (*key_encoder)(struct buffer *out, const struct command_id *id, str
 
 /* Make a new key, and write the command that adds it to the cluster. */
 void key_command(struct buffer *out, struct bytes actor, key_encoder encode);
-/* Propose a new key, then continue the request with cb: the cluster then has a key, this one or an
- * earlier one. After an error, the exchange is answered and cb is not called. */
-void cluster_key_ensure(struct exchange *exchange, key_encoder encode,
-                        void (*cb)(struct exchange *exchange));
 /* Continue the request with cb once the cluster has a recent key for tokens
  * (store/catalog/access/token_keys.h): at once, or after proposing one as above. */
 void cluster_token_key_ensure(struct exchange *exchange, void (*cb)(struct exchange *exchange));

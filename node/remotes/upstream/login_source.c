@@ -16,7 +16,8 @@
 #define KEEP_MS   (UINT64_C(10) * 60 * 1000)
 #define PATH_SIZE 1024
 
-enum error login_source_check(struct bytes text, const char *name, struct reason *why)
+/* Check the form of a login. ERROR_INVALID. name: of its file, for the reason. */
+static enum error login_source_check(struct bytes text, const char *name, struct reason *why)
 {
     bool is_login = bytes_find(text, ':') > 0;
 

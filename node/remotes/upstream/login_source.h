@@ -20,7 +20,5 @@ enum error login_source_read(struct registry *registry, bool has_waited, struct 
                              struct reason *why) MUST_USE;
 /* The login was refused: run the program again next time. */
 void login_source_forget(struct registry *registry);
-/* Check the form of a login. ERROR_INVALID. name: of its file, for the reason. */
-enum error login_source_check(struct bytes text, const char *name, struct reason *why) MUST_USE;
 
 #endif

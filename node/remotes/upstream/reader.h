@@ -1,7 +1,6 @@
 #ifndef NODE_REMOTES_UPSTREAM_READER_H
 #define NODE_REMOTES_UPSTREAM_READER_H
 
-#include "base/bytes.h"
 #include "base/error.h"
 #include "node/remotes/upstream/api.h"
 #include "node/remotes/upstream/upstream.h"

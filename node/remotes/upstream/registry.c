@@ -440,7 +440,8 @@ bool registry_trusts(const struct registry *registry, const char *url)
             location_is_listed(url, registry->auth_hosts));
 }
 
-bool registry_knows(const struct registry *registry, const char *url)
+/* Do the remote's settings or its preset list this URL's host, or is it below the upstream's? */
+static bool registry_knows(const struct registry *registry, const char *url)
 {
     char below[1 + LOCATION_HOST_MAX] = ".";
 

@@ -129,8 +129,6 @@ const char *registry_login_name(const struct registry *registry);
 bool registry_has_login(const struct registry *registry);
 /* Is the login's password a token of the registry itself? Only commands have such. */
 bool registry_has_token(const struct registry *registry);
-/* Do the remote's settings or its preset list this URL's host, or is it below the upstream's? */
-bool registry_knows(const struct registry *registry, const char *url);
 /* hop_start() for this registry: only hosts that it knows are asked through a proxy. */
 struct hop *registry_hop(const struct registry *registry, struct hop_ask ask,
                          const struct hop_events *events, void *data);

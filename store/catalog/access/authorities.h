@@ -17,7 +17,6 @@
  * the keys for sessions, tokens and sealed texts are replaced and forgotten with the CA
  * (store/catalog/access/seal_secrets.h). */
 
-struct catalog_txn;
 struct command_context;
 struct command_id;
 

@@ -15,7 +15,6 @@
  * rights here. Only a person's mapped external groups are stored, as hashes. All of this is
  * replicated, so that every node, and apply, decides alike. */
 
-struct catalog_txn;
 struct command_context;
 struct command_id;
 struct names;

@@ -2,7 +2,6 @@
 #define STORE_CATALOG_ACCESS_JOINING_H
 
 #include "base/bytes.h"
-#include "base/error.h"
 #include "store/catalog/members.h"
 
 /* Members join and leave: commands on the cluster, its members and join tokens. */

@@ -10,7 +10,6 @@
  * changes. As for robots' keys (store/catalog/access/robots.h), the catalog stores only the
  * SHA-256. */
 
-struct catalog_txn;
 struct command_context;
 struct command_id;
 

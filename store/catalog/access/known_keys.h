@@ -2,7 +2,6 @@
 #define STORE_CATALOG_ACCESS_KNOWN_KEYS_H
 
 #include "base/bytes.h"
-#include "base/error.h"
 #include "store/catalog/table.h"
 
 #include <stdint.h>

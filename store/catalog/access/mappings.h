@@ -8,7 +8,6 @@
 /* Mappings connect groups of identity providers to groups of this cluster: each gives all members
  * of an external group the rights of a group here. */
 
-struct catalog_txn;
 struct command_context;
 struct command_id;
 struct group_record;

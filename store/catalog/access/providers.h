@@ -9,7 +9,6 @@
  * a company's directory, or an issuer of signed tokens. The catalog stores the data that all nodes
  * need to use it; only parts above store/ interpret its settings. */
 
-struct catalog_txn;
 struct command_id;
 
 enum provider_kind { PROVIDER_DIRECTORY = 1, PROVIDER_ISSUER = 2 };

@@ -184,7 +184,8 @@ unsigned rights_settle(const struct rights *rights)
 
 /* --- grants of "*" ---------------------------------------------------------------------------- */
 
-bool rights_is_old_admin(struct bytes glob, unsigned grant)
+/* Does the grant allow administering the cluster although its pattern is not "**"? */
+static bool rights_is_old_admin(struct bytes glob, unsigned grant)
 {
     return bytes_equal_string(glob, "*") && (grant & ACTION_ADMIN) != 0 &&
            (grant & (GRANT_LOCAL | GRANT_DENIES)) == 0;

@@ -82,8 +82,6 @@ unsigned rights_refused(const struct rights *rights);
 /* The allowed actions after refusals. Has ACTION_PUSH if and only if all the actions it contains
  * are allowed. */
 unsigned rights_settle(const struct rights *rights);
-/* Does the grant allow administering the cluster although its pattern is not "**"? */
-bool rights_is_old_admin(struct bytes glob, unsigned grant);
 
 /* Does a list need LEVEL_CLIENTS? */
 bool rights_are_new(struct bytes grants);

@@ -2,7 +2,6 @@
 #define STORE_CATALOG_ACCESS_SESSIONS_H
 
 #include "base/bytes.h"
-#include "base/error.h"
 
 /* Browser sessions that were ended early. The sessions themselves are in cookies
  * (node/access/session.h); an id begins with the stamp at which its session began, 8 bytes

@@ -9,7 +9,6 @@
  * rule is a user (store/catalog/access/users.h) without a password: jobs have that user's grants,
  * and their pushes name it. Like robots, rules cannot approve anything. */
 
-struct catalog_txn;
 struct command_context;
 struct command_id;
 struct outcome;

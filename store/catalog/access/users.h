@@ -8,7 +8,6 @@
 
 /* Users: their records, the rights that their bindings give, and the owners of accounts. */
 
-struct catalog_txn;
 struct command_context;
 struct command_id;
 struct outcome;

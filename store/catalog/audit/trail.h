@@ -14,7 +14,6 @@
  * the previous one. The oldest may have been pruned: their mark (store/catalog/prune_marks.h) has
  * the number of the last of them, and the first record that is left has its SHA-256. */
 
-struct catalog_txn;
 struct command_context;
 
 struct audit_record {

@@ -34,7 +34,8 @@ void backup_unpack(struct bytes name, struct bytes value, struct backup_record *
     record_check(&in, TABLE_BACKUPS);
 }
 
-bool backup_name_is_valid(struct bytes name)
+/* 1 to BACKUP_NAME_MAX letters, digits, '-', '_' and '.'. */
+static bool backup_name_is_valid(struct bytes name)
 {
     static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
                                   "0123456789-_.";

@@ -27,8 +27,6 @@ struct backup_record {
     uint64_t began_ms, until_ms;
 };
 
-/* 1 to BACKUP_NAME_MAX letters, digits, '-', '_' and '.'. */
-bool backup_name_is_valid(struct bytes name);
 /* ERROR_NOT_FOUND: there is none with that name, or it has ended. */
 enum error catalog_backup(struct catalog_txn *txn, struct bytes name, uint64_t now_stamp_ms,
                           struct backup_record *out) MUST_USE;

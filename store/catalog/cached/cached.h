@@ -3,7 +3,6 @@
 
 #include "base/bytes.h"
 #include "base/digest.h"
-#include "base/error.h"
 #include "store/catalog/table.h"
 
 #include <stdbool.h>

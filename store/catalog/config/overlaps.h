@@ -15,7 +15,6 @@
  * command checks this rule itself. Overlaps from before LEVEL_GUARANTEES stay until somebody ends
  * them, and the stage wins (stage_overrules()). */
 
-struct catalog_txn;
 struct command_context;
 struct outcome;
 

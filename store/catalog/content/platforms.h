@@ -3,7 +3,6 @@
 
 #include "base/bytes.h"
 #include "base/digest.h"
-#include "base/pack.h"
 
 /* The runnable platforms below an index, found by its digest alone: in whichever repository it is,
  * and also after its deletion, until it is collected. Unlike image_cursor.h, this has no limit for

@@ -14,8 +14,6 @@
  * the collector still removes unreferenced content. Administrators are refused too, so that no push
  * reaches the old registry unnoticed. */
 
-struct command_id;
-
 #define READ_ONLY_ALL      "**" /* The pattern for the whole cluster. */
 #define READ_ONLY_TEXT_MAX 250u
 #define READ_ONLY_MAX      100u /* Patterns. */

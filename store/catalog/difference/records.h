@@ -10,7 +10,6 @@
 /* Parts of a difference from the tables of store/. They begin with what the audit trail shows of a
  * record, and take the words of the command line. */
 
-struct command_context;
 struct part;
 struct undo;
 struct undo_change;

@@ -16,7 +16,6 @@
  * repositories, and the mirrored tags there. Any member can continue from this state. Images with a
  * mirrored tag are not evicted. */
 
-struct catalog_txn;
 struct command_id;
 struct mirror_settings;
 

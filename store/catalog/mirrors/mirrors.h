@@ -12,7 +12,6 @@
  * their tags move. The settings are a JSON object (store/catalog/remotes/mirror_settings.h);
  * store/catalog/mirrors/mirrored.h has the progress. */
 
-struct catalog_txn;
 struct command_id;
 
 #define MIRRORS_MAX     200u

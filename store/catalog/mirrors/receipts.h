@@ -15,7 +15,6 @@
  * RECEIPTS_QUOTA bytes: after that, receipts of the oldest promotions are removed. They end with
  * the remote. */
 
-struct catalog_txn;
 struct command_id;
 
 #define RECEIPT_ID_MAX      64u

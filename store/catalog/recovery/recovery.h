@@ -2,7 +2,6 @@
 #define STORE_CATALOG_RECOVERY_RECOVERY_H
 
 #include "base/bytes.h"
-#include "base/error.h"
 #include "store/catalog/command.h"
 #include "store/catalog/members.h"
 

@@ -23,8 +23,6 @@
  *   mirrors.h          images fetched on a schedule; mirrored.h has the progress
  *   receipts.h         approvals of images in other clusters */
 
-struct catalog_txn;
-
 #define REMOTES_MAX              200u
 #define REMOTE_NAME_MAX          63u
 #define REMOTE_SETTINGS_SIZE_MAX (32u * 1024)

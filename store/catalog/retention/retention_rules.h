@@ -18,7 +18,6 @@
  * the stage. tags.sweep (promotion/retention/batch.h) removes tags that their rule does not keep,
  * unless something else protects them. */
 
-struct catalog_txn;
 struct command_id;
 struct digest;
 struct outcome;

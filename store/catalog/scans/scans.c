@@ -136,17 +136,6 @@ struct table_cursor scan_cursor(struct catalog_txn *txn, const struct digest *di
     return table_cursor_under(txn, TABLE_SCANS, table_key_view(&prefix));
 }
 
-struct table_cursor scan_cursor_after(struct catalog_txn *txn, const struct digest *digest)
-{
-    struct table_key from = {.size = 0};
-
-    if (digest->algorithm != 0) {
-        from = key_of_digest(digest);
-        from.data[from.size++] = 1; /* After all keys that have a NUL there. */
-    }
-    return table_cursor(txn, TABLE_SCANS, table_key_view(&from), 0);
-}
-
 struct scan_record scan_row_read(struct catalog_txn *txn, const struct digest *digest,
                                  struct bytes scanner)
 {

@@ -74,8 +74,6 @@ enum error catalog_scan(struct catalog_txn *txn, const struct digest *digest, st
 #define SCAN_FOR_EACH(record, txn, digest)                                                         \
     RECORD_FOR_EACH (record, scan_cursor(txn, digest), scan_next)
 struct table_cursor scan_cursor(struct catalog_txn *txn, const struct digest *digest);
-/* The rows of all later digests; algorithm 0: all rows. */
-struct table_cursor scan_cursor_after(struct catalog_txn *txn, const struct digest *digest);
 bool scan_next(struct table_cursor *cursor, struct scan_record *out);
 /* Read a record of TABLE_SCANS, as from a list of changes. False: it has only an offered list so
  * far; the functions above skip those. */

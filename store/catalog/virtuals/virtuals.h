@@ -17,7 +17,6 @@
  * A member is the first part of repository names: of ordinary repositories, or a remote
  * (store/catalog/remotes/remotes.h). Nothing is stored under a virtual's own name. */
 
-struct catalog_txn;
 struct command_id;
 struct command_result;
 
