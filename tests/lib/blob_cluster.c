@@ -1,6 +1,8 @@
 #include "tests/lib/blob_cluster.h"
 
 #include "base/memory.h"
+#include "node/core/config.h"
+#include "node/core/self.h"
 
 struct test_cluster cluster = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
@@ -203,6 +205,8 @@ static void node_listen(struct test_node *node, const char *clients, const char 
 
 void node_start(struct test_node *node, const char *internal)
 {
+    static const struct config config = {.listen = "127.0.0.1:5000"};
+    static const struct self self = {.config = &config};
     struct worker *worker = &node->worker;
     struct peers_options peers = {.loop = &worker->loop,
                                   .catalog = cluster.catalog,
@@ -214,7 +218,7 @@ void node_start(struct test_node *node, const char *internal)
     struct repair_options repair = {
         .worker = worker, .interval_ms = TEST_REPAIR_MS, .free_min = node->repair_free_min};
 
-    *worker = (struct worker){.catalog = cluster.catalog, .content = &node->content};
+    *worker = (struct worker){.catalog = cluster.catalog, .content = &node->content, .self = &self};
     node->content = (struct content){.late_bytes = 0};
     worker_init(worker, 0);
     content_open(&node->content, &worker->loop, 0);

@@ -25,7 +25,7 @@ static bool is_taken(struct login_check *check, const char *user, uint8_t networ
 /* Was the check answered that there is no place? */
 static bool is_dropped(const struct login_check *check)
 {
-    return check->retry_ms > 0;
+    return check->answer == ERROR_BUSY;
 }
 
 static void test_logins__a_repeated_password_keeps_its_place(void **state)

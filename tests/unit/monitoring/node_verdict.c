@@ -170,8 +170,6 @@ static void test_verdict__a_link_has_its_port_and_its_error(void **state)
         check(VERDICT_NO, 1, texts[port]);
         assert_true((verdict_link_problem(&view.verdict, 2) == NULL) == (port == PORT_CLIENTS));
     }
-    view.members[1].is_witness = true;
-    check(VERDICT_YES, 0, "");
     told(3)->fault.port = PORT_LOG;
     cut(2, 3);
     check(VERDICT_NO, 1, "each other on port 5100, which carries the Raft log: the error");

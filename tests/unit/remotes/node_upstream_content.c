@@ -1,5 +1,6 @@
 /* Requests to registries: downloads, pauses, places, lists. */
 
+#include "node/remotes/upstream/registry.h"
 #include "tests/lib/upstream_fixture.h"
 
 /* --- blobs ------------------------------------------------------------------------------------ */
@@ -210,20 +211,21 @@ static void test_places__blobs_leave_some_for_questions(void **state)
     struct fixture *fixture = *state;
     char digest[DIGEST_TEXT_MAX];
     const struct upstream_ask ask = {UPSTREAM_BLOB, "app", digest, 0, 0, false};
-    struct asked asked[10];
+    enum { PLACES = REGISTRY_CONNECTIONS(REGISTRY_BLOBS), N_ASKED = PLACES + 4 };
+    static struct asked asked[N_ASKED];
 
     format_digest_of(LAYER, digest);
     fixture->registry.replies =
         (const struct small_reply[]){{"GET ", NULL, NULL, NULL, 0}, {0}}; /* No answer. */
-    for (size_t i = 0; i < 10; i++) {
+    for (size_t i = 0; i < N_ASKED; i++) {
         start_ask(fixture, &asked[i], &ask);
     }
-    expect_gets(fixture, 6);
+    expect_gets(fixture, PLACES);
     assert_int_equal(ask_for(fixture, UPSTREAM_TAG, "1.0", ""), ERROR_NOT_FOUND);
     upstream_cancel(&asked[0].request);
-    expect_gets(fixture, 7);
+    expect_gets(fixture, PLACES + 1);
     upstream_fail_all(fixture->worker.upstream);
-    for (size_t i = 0; i < 10; i++) {
+    for (size_t i = 0; i < N_ASKED; i++) {
         assert_int_equal(asked[i].is_done, i > 0);
         assert_int_equal(asked[i].error, i > 0 ? ERROR_UNAVAILABLE : OK);
         forget(&asked[i]);
