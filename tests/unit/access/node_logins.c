@@ -11,7 +11,7 @@
 
 /* They stay until the process ends. */
 static struct worker worker;
-static struct login_check crowd[WAITING], repeated, other;
+static struct login_check crowd[WAITING], repeated, latest, other;
 
 static bool is_taken(struct login_check *check, const char *user, uint8_t network)
 {
@@ -44,12 +44,13 @@ static void test_logins__a_repeated_password_keeps_its_place(void **state)
         assert_true(is_taken(&crowd[i], user, 1));
     }
     assert_true(is_taken(&repeated, user, 1));
+    assert_true(is_taken(&latest, "latest", 1)); /* The repeated one has moved to a better place. */
     /* Somebody from a quiet network takes the place of one of the crowd. */
     assert_true(is_taken(&other, "ann", 2));
     for (size_t i = 0; i < WAITING; i++) {
         n_dropped += is_dropped(&crowd[i]);
     }
-    assert_int_equal(n_dropped, 1);
+    assert_int_equal(n_dropped + is_dropped(&latest), 1);
     assert_false(is_dropped(&repeated));
     assert_false(is_dropped(&other));
     fixture_release(&fixture);
