@@ -177,7 +177,8 @@ async function makeRobotKey(method, path, body) {
 }
 
 function keyLifetime() {
-    return choice('The new key expires', 'expires', [['90d', 'in 90 days'], ['30d', 'in 30 days'], ['365d', 'in a year']]);
+    return choice('The new key expires', 'expires',
+        [['90d', 'in 90 days'], ['30d', 'in 30 days'], ['365d', 'in a year']]);
 }
 
 function newRobotButton() {
@@ -239,7 +240,7 @@ export const person = {
 };
 
 /* effect: the sentence that says what will happen. next: the address to go to afterward. */
-function removalButton(verb, title, effect, [method, route, body], next = '') {
+function removalButton(verb, title, effect, [method, route, body = undefined], next = '') {
     return buttonWithDialog(verb, {
         title,
         preview: async () => [h('p', {}, effect), warningLines(await call(method, `dry-run/${route}`, body))],

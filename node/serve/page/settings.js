@@ -169,7 +169,7 @@ function settingLink(noun, name) {
 
 /* The API lists a cache among the quotas, too. */
 async function loadQuotas() {
-    const [quotas, {caches}] = await Promise.all([wholeList('quotas'), me.administrator ? get('caches') : {caches: []}]);
+    const [quotas, caches] = await Promise.all([wholeList('quotas'), me.administrator ? wholeList('caches') : []]);
 
     return quotas.filter((quota) => !caches.some((one) => one.repositories === quota.repositories));
 }

@@ -49,7 +49,7 @@ def test_images_are_called_not_scanned_only_if_there_is_a_scanner(node):
     shown = seen(node, *DIFF)
     assert "web" in shown and "not scanned" not in shown
     assert "is not scanned" in seen(node, *DIFF, "--services", "-o", "json")
-    command.run(node, "scanner", "create", "eye", "--tool", "trivy", "--repositories", "dev/**", "--database", "db/trivy:2",
-                "--person", node.admin[0], "--worker-file", node.dir / "worker.yaml", node=1)
+    command.run(node, "scanner", "create", "eye", "--tool", "trivy", "--repositories", "dev/**",
+                "--database", "db/trivy:2", "--person", node.admin[0], "--worker-file", node.dir / "worker", node=1)
     assert "is not scanned" in seen(node, *DIFF)
     command.run(node, "scanner", "delete", "eye", "--yes", node=1)

@@ -40,8 +40,9 @@ CASES = {
         {"kind": "retention", "name": "builds", "repositories": ["builds/**"], "keep": {"within": "30d"}},
         {"keep": {"within": "6m"}}, "retention update builds --keep-within 6m", {"keep.within": "6m"}, is_linted=True),
     "months of untagged images": Case(
-        "untagged: 12m means 12 minutes; for 12 months, write 360d", {"kind": "gc", "name": "old/**", "untagged": "30d"},
-        {"untagged": "12m"}, "gc update --untagged 12m --repositories old/**", is_linted=True),
+        "untagged: 12m means 12 minutes; for 12 months, write 360d",
+        {"kind": "gc", "name": "old/**", "untagged": "30d"}, {"untagged": "12m"},
+        "gc update --untagged 12m --repositories old/**", is_linted=True),
     "a shorter lifetime": Case(
         "in old/**, untagged manifests older than 2d will be deleted permanently",
         {"kind": "gc", "name": "old/**", "untagged": "30d"}, {"untagged": "2d"},

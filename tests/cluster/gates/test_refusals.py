@@ -250,7 +250,7 @@ def test_commands_say_when_they_lift_a_deny_rule(node):
 
     run("access", "grant", name, rule)
     run("access", "deny", name, rule)
-    assert "warning" not in run("access", "revoke", name, rule, "--deny") and may_pull()
+    assert f"removes the deny rule {rule}" in run("access", "revoke", name, rule, "--deny") and may_pull()
     assert "no such deny rule" in run("access", "revoke", name, rule, "--deny", code=1)
     assert "warning" not in run("access", "revoke", name, rule)
 

@@ -122,7 +122,7 @@ def redirect(handler, _question):
 
 
 @pytest.mark.parametrize("behave, word", [
-    (hang, "timed out after 1 s"), (drip, "imeout"), (flood, "longer"), (redirect, "redirects"),
+    (hang, "timed out after 1 s"), (drip, "timed out after 1 s"), (flood, "longer"), (redirect, "redirects"),
     (lambda handler, _: answer(handler, 500), "500"),
     (lambda handler, _: answer(handler, 200, {"decision": "yes"}), "without"),
 ], ids=["hangs", "slow bytes", "huge body", "redirect", "500", "no decision"])
