@@ -57,21 +57,16 @@ static void warn_shared_approvals(const struct stage *stage, const struct gate *
 static void warn_stage(const struct pipeline *pipeline, const struct stage *stage, json_t *warnings)
 {
     bool has_people = false;
-    size_t i;
 
-    for (i = 0; i < stage->n_gates; i++) {
+    for (size_t i = 0; i < stage->n_gates; i++) {
         const struct gate *gate = &stage->gates[i];
 
         has_people = has_people || strcmp(gate_type_name(gate), "approvals") == 0;
         warn_rules(stage, gate, warnings);
         warn_shared_approvals(stage, gate, warnings);
         if (gate->mode != GATE_ENFORCE) {
-            WARN(warnings, "stage %s, gate %s: its mode does not block promotions", stage->name,
-                 gate->id);
-        }
-        if (gate->is_mandatory && gate->mode != GATE_ENFORCE) {
-            WARN(warnings, "stage %s, gate %s: mandatory, but its mode does not block promotions",
-                 stage->name, gate->id);
+            WARN(warnings, "stage %s, gate %s: %sits mode does not block promotions", stage->name,
+                 gate->id, gate->is_mandatory ? "mandatory, but " : "");
         }
     }
     if (stage->from != NULL && stage_is_final(pipeline, stage) && !has_people) {

@@ -15,7 +15,6 @@
 #include "promotion/record/scan_exceptions.h"
 #include "promotion/record/scan_search.h"
 #include "promotion/scans/image_scan.h"
-#include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
 #include "store/catalog/table.h"
 
@@ -531,16 +530,6 @@ static json_t *group_json(const uint32_t counts[SEVERITIES], json_t *list)
     return json_pack("{s:I, s:o, s:O*}", "total", total, "counts", by_severity, "list", list);
 }
 
-static bool has_scanners(struct catalog_txn *txn)
-{
-    struct scanner_record scanner;
-
-    SCANNER_FOR_EACH (scanner, txn) {
-        return true;
-    }
-    return false;
-}
-
 static json_t *unknown_json(const char *reason)
 {
     return json_pack("{s:n, s:n, s:s?}", "added", "fixed", "unknown", reason);
@@ -612,7 +601,8 @@ json_t *change_vulnerabilities(const struct change_pair *pair, const struct scan
     if (find_tally(pair, reader, &tally, lists, &why) != OK) {
         result = unknown_json(change_has_no_content(pair) ? NULL : why.text);
         add_found(pair, reader, result);
-        json_object_set_new(result, "has_scanners", json_boolean(has_scanners(pair->txn)));
+        json_object_set_new(result, "has_scanners",
+                            json_boolean(table_count(pair->txn, TABLE_SCANNERS) > 0));
         return result;
     }
     result = json_pack("{s:o, s:o, s:s?}", "added",

@@ -188,8 +188,6 @@ static void search_done(struct background_job *search)
 
 static void search_start(struct retention_job *retention)
 {
-    bool is_taken;
-
     if (retention->is_cut && retention->removed_of_part > 0) {
         retention_plan_resume(&retention->plan);
     }
@@ -201,8 +199,7 @@ static void search_start(struct retention_job *retention)
     periodic_begin(&retention->job);
     retention->search =
         (struct background_job){.client = BACKGROUND_NODE, .run = search_run, .done = search_done};
-    is_taken = background_start(&retention->worker->mailbox, &retention->search);
-    CHECK(is_taken);
+    CHECK(background_start(&retention->worker->mailbox, &retention->search));
 }
 
 /* --- proposing -------------------------------------------------------------------------------- */

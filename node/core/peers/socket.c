@@ -158,9 +158,8 @@ enum error socket_connect(const char *host, unsigned port, const struct outbound
 
 void socket_reuse(int fd)
 {
-    const unsigned limit_ms = FORGOTTEN_MS;
-
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &limit_ms, sizeof limit_ms);
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &(unsigned){FORGOTTEN_MS},
+                     sizeof(unsigned));
 }
 
 void socket_note_timeout(int fd)

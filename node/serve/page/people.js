@@ -240,7 +240,9 @@ export const person = {
 };
 
 /* effect: the sentence that says what will happen. next: the address to go to afterward. */
-function removalButton(verb, title, effect, [method, route, body = undefined], next = '') {
+function removalButton(verb, title, effect, request, next = '') {
+    const [method, route, body] = request;
+
     return buttonWithDialog(verb, {
         title,
         preview: async () => [h('p', {}, effect), warningLines(await call(method, `dry-run/${route}`, body))],

@@ -270,8 +270,7 @@ static void warn_of_webhook(const struct change *change)
 
 /* --- access ----------------------------------------------------------------------------------- */
 
-/* Does one of the grants, which look like "deny pull,push:dev/x", deny the action for the pattern?
- */
+/* Does one of the grants, such as "deny pull,push:dev/x", deny the action for the pattern? */
 static bool denies(const json_t *grants, struct bytes action, const char *pattern)
 {
     for (size_t i = 0; i < json_array_size(grants); i++) {
