@@ -12,7 +12,8 @@ import manual
 
 ROOT = caisson.ROOT
 PAGES = [str(page.relative_to(ROOT)) for page in manual.pages()]
-INSTALLED = re.compile(r"(README|CONTRIBUTING|SECURITY)\.md|docs(/[\w-]+)*(/[\w-]+\.(md|png|svg)|/openapi\.yaml)?")
+INSTALLED = re.compile(r"(README|CHANGELOG|CONTRIBUTING|SECURITY)\.md|"
+                       r"docs(/[\w-]+)*(/[\w-]+\.(md|png|svg)|/openapi\.yaml)?")
 # Their commands build, test or measure Caisson, so no test runs them.
 FOR_CONTRIBUTORS = ("CONTRIBUTING.md", "docs/ARCHITECTURE.md", "docs/dependencies.md", "docs/internals/",
                     "docs/decisions/", "docs/reference/benchmarks.md")
