@@ -62,7 +62,7 @@ class Rollout:
     @contextlib.contextmanager
     def nodes(self, count, upstream=None):
         """Yields the cluster and its peers.Server. It has the image, or else the remote `hub`."""
-        extra = f"{peers.USUAL_LOG}remote_networks: [127.0.0.1]\n"
+        extra = f"{peers.USUAL_LOG}\nremote_networks: [127.0.0.1]\n"
         with contextlib.closing(harness.Nodes(count, extra=extra)) as cluster:
             if upstream:
                 caisson.expect(cluster.call(1, "/api/v1/remotes/hub", "PUT", {"upstream": upstream}), 200)
