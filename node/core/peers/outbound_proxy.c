@@ -75,7 +75,8 @@ void outbound_proxy_explain(const struct outbound_proxy *proxy, const struct dia
                 code == CURLE_PEER_FAILED_VERIFICATION)) {
         (void)fail(why, ERROR_UNAVAILABLE, "the proxy %s cannot be reached: %s", name,
                    dial_error(dial));
-    } else {
-        (void)fail(why, ERROR_UNAVAILABLE, "%s (through the proxy %s)", dial_error(dial), name);
+    } else { /* Behind an HTTPS proxy, libcurl 8.14 loses the cause of a failed verification. */
+        (void)fail(why, ERROR_UNAVAILABLE, "%s (through the proxy %s)%s", dial_error(dial), name,
+                   code == CURLE_SSL_CONNECT_ERROR ? "; check the certificate and its CA" : "");
     }
 }
