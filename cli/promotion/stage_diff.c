@@ -170,8 +170,7 @@ static void print_notes(const json_t *rows)
 /* Without scanners, that an image is not scanned is no news. */
 static bool is_hidden(const json_t *vulnerabilities)
 {
-    return !cli_prints_as_released() &&
-           json_is_false(json_object_get(vulnerabilities, "has_scanners")) &&
+    return json_is_false(json_object_get(vulnerabilities, "has_scanners")) &&
            bytes_ends_with(json_member_bytes(vulnerabilities, "unknown"),
                            BYTES_LITERAL(" is not scanned"));
 }
