@@ -88,7 +88,7 @@ def test_the_page_writes_sizes_and_times_as_the_program_does(node, open_browser,
     page = open_browser(node.url(1))
     shown = page.script(f"{source}; return arguments[0].map(([size, time]) => "
                         "[bytes(size), moment(time).textContent, ago(time).textContent + ' ago'])", rows)
-    assert shown == [[size, f"{taken} UTC", age] for _, taken, _, size, _, age, _ in printed]
+    assert shown == [[size, f"{taken} UTC", age] for _, taken, _, size, _, age, *_ in printed]
 
 
 # --- import and export --------------------------------------------------------------------------------------------
