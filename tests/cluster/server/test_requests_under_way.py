@@ -206,7 +206,8 @@ def test_what_makes_progress_ends_well_when_the_leader_stops(fresh_cluster):
         assert answer.status == 201 and longest < 8, (answer, longest)
         assert cluster.wait_exit(node, 10) == 0, cluster.logs()
     log = cluster.log(node)
-    assert re.search(r"stopping: waiting up to 29\d s for transfers in progress \(uploads: \d, downloads: 2\)", log)
+    assert re.search(r"stopping: waiting up to 29\d s for transfers in progress \(uploads: \d, downloads: [12]\)",
+                     log)  # The other node need not wait for its client, and may have all of the blob.
     assert re.search("interrupting PUT /v2/way/stop/blobs/uploads/.* because it makes no progress", log)
     assert "requesting the rest" not in cluster.log(other)
     assert restarts.hands_over(cluster, node, 0)

@@ -84,7 +84,7 @@ def test_five_changes_and_a_backport_fit_on_a_phone(shop, open_browser):
                        "return box('.services').bottom < box('.verdict').top")
     text = page.text("main")
     assert page.text("h1") == "5 images to prod" and new not in text
-    assert text.count("not scanned") == text.count("unknown") == 1
+    assert "not scanned" not in text and "unknown" not in text  # The cluster has no scanner.
     assert not page.problems(axe())
     page.press("summary", "Full versions")
     page.until(".effects", f"five/prod/api: {new} replaces {old}")
