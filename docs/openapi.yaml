@@ -7169,6 +7169,7 @@ components:
             fixed: {$ref: '#/components/schemas/ChangedVulnerabilities'}
             found: {$ref: '#/components/schemas/ChangedVulnerabilities'}
             unknown: {type: string, nullable: true, description: 'Why added or fixed is null. Null if there is nothing to compare, as for a chart'}
+            is_unscanned: {type: boolean, description: Whether the reason is an image without any scan. Only if added is null}
             has_scanners: {type: boolean, description: Whether the cluster has a scanner. Only if added is null}
         packages:
           type: object

@@ -171,8 +171,7 @@ static void print_notes(const json_t *rows)
 static bool is_hidden(const json_t *vulnerabilities)
 {
     return json_is_false(json_object_get(vulnerabilities, "has_scanners")) &&
-           bytes_ends_with(json_member_bytes(vulnerabilities, "unknown"),
-                           BYTES_LITERAL(" is not scanned"));
+           json_is_true(json_object_get(vulnerabilities, "is_unscanned"));
 }
 
 static void print_reasons(const json_t *rows)

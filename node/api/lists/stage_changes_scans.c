@@ -158,7 +158,8 @@ static const json_t *no_findings(struct scan_source *source, const struct digest
     return json_null();
 }
 
-/* Fails unless the image has complete scans. Appends its reports to the list all. */
+/* Fails unless the image has complete scans. Appends its reports to the list all. ERROR_NOT_FOUND:
+ * it has no scan at all. */
 static enum error check_scanned(const struct change_pair *pair, const struct change_side *side,
                                 json_t *all, struct reason *why)
 {
@@ -174,7 +175,7 @@ static enum error check_scanned(const struct change_pair *pair, const struct cha
     }
     if (side->digest.algorithm == 0) {
         return side == &pair->before ? OK
-                                     : fail(why, ERROR_NOT_FOUND, BYTES_FMT " has no image",
+                                     : fail(why, ERROR_INVALID, BYTES_FMT " has no image",
                                             BYTES_ARG(side->repository));
     }
     scan.source = &source;
@@ -182,15 +183,16 @@ static enum error check_scanned(const struct change_pair *pair, const struct cha
     document = image_scan_json(&scan, &side->digest);
     reports = json_object_get(document, "reports");
     if (json_array_size(reports) == 0 && json_member_int(document, "unverified", 0) > 0) {
-        error = fail(why, ERROR_NOT_FOUND,
+        error = fail(why, ERROR_UNAVAILABLE,
                      "the image in " BYTES_FMT " has no verified scan, but attachments that are "
                      "not verified yet",
                      BYTES_ARG(side->repository));
-    } else if (json_array_size(reports) == 0 ||
-               bytes_equal_string(json_member_bytes(document, "outcome"), "incomplete")) {
-        error = fail(why, ERROR_NOT_FOUND, "the image in " BYTES_FMT " is not %s",
-                     BYTES_ARG(side->repository),
-                     json_array_size(reports) == 0 ? "scanned" : "scanned completely");
+    } else if (json_array_size(reports) == 0) {
+        error = fail(why, ERROR_NOT_FOUND, "the image in " BYTES_FMT " is not scanned",
+                     BYTES_ARG(side->repository));
+    } else if (bytes_equal_string(json_member_bytes(document, "outcome"), "incomplete")) {
+        error = fail(why, ERROR_UNAVAILABLE, "the image in " BYTES_FMT " is not scanned completely",
+                     BYTES_ARG(side->repository));
     }
     json_array_extend(all, reports);
     json_decref(document);
@@ -593,13 +595,19 @@ json_t *change_vulnerabilities(const struct change_pair *pair, const struct scan
     json_t *lists[2] = {NULL, NULL}, *result;
     struct tally tally = {.is_fixed_known = false};
     struct reason why = {""};
+    enum error error;
 
     if (!pair->has_details && pair->after.digest.algorithm != 0 &&
         digest_equal(&pair->before.digest, &pair->after.digest)) {
         return unknown_json(NULL);
     }
-    if (find_tally(pair, reader, &tally, lists, &why) != OK) {
-        result = unknown_json(change_has_no_content(pair) ? NULL : why.text);
+    error = find_tally(pair, reader, &tally, lists, &why);
+    if (error != OK) {
+        bool has_content = !change_has_no_content(pair);
+
+        result = unknown_json(has_content ? why.text : NULL);
+        json_object_set_new(result, "is_unscanned",
+                            json_boolean(has_content && error == ERROR_NOT_FOUND));
         add_found(pair, reader, result);
         json_object_set_new(result, "has_scanners",
                             json_boolean(table_count(pair->txn, TABLE_SCANNERS) > 0));

@@ -56,14 +56,10 @@ function targetImage({target, before}, effects) {
         : serviceImage(target, before);
 }
 
-function isUnscanned({vulnerabilities: {found, unknown}}) {
-    return !found && Boolean(unknown?.endsWith(' is not scanned'));
-}
-
 /* Columns that are unknown in every row are left out. tagsOf(row): draws the tags that a promotion sets. */
 export function serviceTable({from, to, services}, {view, rest}, tagsOf, effects = []) {
     const hasCommits = services.some(({before, after}) => before?.commit || after?.commit);
-    const hasScans = !services.every(isUnscanned);
+    const hasScans = services.some(({vulnerabilities}) => vulnerabilities.found || !vulnerabilities.is_unscanned);
     const heads = ['service', `in ${to}`, from === to ? 'becomes' : `in ${from}`, ...tagsOf ? ['tags'] : [],
         ...hasCommits ? ['commits'] : [], ...hasScans ? ['CVEs added', 'CVEs fixed'] : []];
     const rows = services.map((row) => [
