@@ -3,12 +3,14 @@
 #include "cli/client.h"
 #include "cli/report.h"
 
+bool cli_filtered_list_is_cut(const json_t *answer)
+{
+    return json_is_false(json_object_get(answer, "is_complete"));
+}
+
 int cli_filtered_list_check(const json_t *answer)
 {
-    return json_is_false(json_object_get(answer, "is_complete"))
-               ? cli_fail(CLI_FAILED, "the list is incomplete, because checking your permissions "
-                                      "would take too long: ask an administrator")
-               : CLI_OK;
+    return cli_filtered_list_is_cut(answer) ? cli_fail(CLI_FAILED, CLI_FILTERED_LIST_CUT) : CLI_OK;
 }
 
 int cli_filtered_list_get(const struct cli_client *client, const char *path,

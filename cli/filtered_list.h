@@ -10,7 +10,12 @@
 
 struct cli_client;
 
-/* Returns CLI_FAILED after a message if the answer may lack entries, and otherwise CLI_OK. */
+#define CLI_FILTERED_LIST_CUT                                                                      \
+    "the list is incomplete, because checking your permissions would take too long: ask an "       \
+    "administrator"
+
+bool cli_filtered_list_is_cut(const json_t *answer);
+/* Returns CLI_FAILED after that message if the answer may lack entries, and otherwise CLI_OK. */
 int cli_filtered_list_check(const json_t *answer) MUST_USE;
 /* Like cli_get(), but an incomplete list is followed by that message and exit code. */
 int cli_filtered_list_get(const struct cli_client *client, const char *path,

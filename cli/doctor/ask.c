@@ -4,6 +4,7 @@
 #include "cli/client.h"
 #include "cli/doctor/cluster.h"
 #include "cli/doctor/findings.h"
+#include "cli/filtered_list.h"
 #include "cli/parallel.h"
 
 #include <uv.h>
@@ -29,34 +30,23 @@ void findings_unanswered(const char *path, const struct cli_reply *reply, struct
     findings_mark_skipped(out);
 }
 
-/* Other answers use "is_complete" for a count that is only a lower bound. */
-static bool is_cut_by_permissions(const json_t *answer)
+bool findings_ask(const struct cli_client *client, const struct doctor_check *check,
+                  struct findings *out)
 {
-    return json_is_false(json_object_get(answer, "is_complete")) &&
-           (json_object_get(answer, "read_only") != NULL ||
-            json_object_get(answer, "holds") != NULL || json_object_get(answer, "quotas") != NULL);
-}
-
-bool findings_ask(const struct cli_client *client, const char *path,
-                  void (*find)(const json_t *answer, struct findings *out), struct findings *out)
-{
-    const struct cli_call call = {.method = "GET", .path = path, .is_quiet = true};
+    const struct cli_call call = {.method = "GET", .path = check->path, .is_quiet = true};
     struct cli_reply reply;
     bool is_answered = cli_request(client, &call, &reply) == CLI_OK && reply.status == 200;
 
     (void)parallel_await_turn();
     if (is_answered) {
-        find(reply.body, out);
-        if (is_cut_by_permissions(reply.body)) {
-            findings_add(
-                out, FINDING_SOON, "checks",
-                "GET %s left entries out, because checking your permissions would take too "
-                "long: ask an administrator",
-                path);
+        check->find(reply.body, out);
+        if (check->is_filtered && cli_filtered_list_is_cut(reply.body)) {
+            findings_add(out, FINDING_SOON, "checks", "GET %s: " CLI_FILTERED_LIST_CUT,
+                         check->path);
             findings_mark_skipped(out);
         }
     } else {
-        findings_unanswered(path, &reply, out);
+        findings_unanswered(check->path, &reply, out);
     }
     cli_reply_release(&reply);
     return is_answered;

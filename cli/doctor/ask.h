@@ -8,10 +8,18 @@ struct cli_client;
 struct cli_reply;
 struct findings;
 
-/* GET path, and pass the answer to find(). False: there is none; see findings_unanswered(). In
+/* Either a path with the function for its answer, or a function that sends its own requests. */
+struct doctor_check {
+    const char *path;
+    void (*find)(const json_t *answer, struct findings *out);
+    bool is_filtered; /* The answer is a list of cli/filtered_list.h. */
+    void (*ask)(const struct cli_client *client, const json_t *cluster, struct findings *out);
+};
+
+/* GET the path, and pass the answer to find(). False: there is none; see findings_unanswered(). In
  * parallel_run(), the request is sent at once, and the findings are added in turn. */
-bool findings_ask(const struct cli_client *client, const char *path,
-                  void (*find)(const json_t *answer, struct findings *out), struct findings *out);
+bool findings_ask(const struct cli_client *client, const struct doctor_check *check,
+                  struct findings *out);
 /* Report a check whose request failed, so that its silence is not taken for health. Checks that
  * need an administrator are skipped for others without a finding. */
 void findings_unanswered(const char *path, const struct cli_reply *reply, struct findings *out);

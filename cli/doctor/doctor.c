@@ -207,15 +207,8 @@ static void robots_and_keys_find(const json_t *answer, struct findings *out)
     robot_keys_find(answer, out);
 }
 
-/* Either a path with the function for its answer, or a function that sends its own requests. */
-struct check {
-    const char *path;
-    void (*find)(const json_t *answer, struct findings *out);
-    void (*ask)(const struct cli_client *client, const json_t *cluster, struct findings *out);
-};
-
 struct checking {
-    const struct check *checks;
+    const struct doctor_check *checks;
     const struct cli_client *client;
     const json_t *cluster;
     struct findings *out;
@@ -225,11 +218,11 @@ struct checking {
 static enum error check_cb(void *data, size_t i, struct reason *why)
 {
     const struct checking *checking = data;
-    const struct check *check = &checking->checks[i];
+    const struct doctor_check *check = &checking->checks[i];
 
     (void)why;
     if (check->path != NULL) {
-        findings_ask(checking->client, check->path, check->find, checking->out);
+        findings_ask(checking->client, check, checking->out);
     } else if (check->ask != NULL && parallel_await_turn() == OK) {
         check->ask(checking->client, checking->cluster, checking->out);
     }
@@ -240,13 +233,13 @@ static void ask_with_quorum(const struct cli_client *client, const json_t *clust
                             struct findings *out)
 {
     bool is_resilient = json_member_int(cluster, "level", 0) >= LEVEL_RESILIENCE;
-    const struct check checks[] = {
+    const struct doctor_check checks[] = {
         {.ask = openness_ask},
         {"/api/v1/lost", lost_images_report},
         {.ask = gc_waiting_ask},
-        {"/api/v1/read-only", frozen_find},
-        {"/api/v1/holds", rollback_holds_find},
-        {"/api/v1/quotas?used=95", quotas_find},
+        {"/api/v1/read-only", frozen_find, .is_filtered = true},
+        {"/api/v1/holds", rollback_holds_find, .is_filtered = true},
+        {"/api/v1/quotas?used=95", quotas_find, .is_filtered = true},
         {"/api/v1/overlaps", overlaps_find},
         {"/api/v1/access/shortfalls", shortfalls_report},
         {is_resilient ? "/api/v1/pipelines" : NULL, backward_pipelines_find},
@@ -255,7 +248,7 @@ static void ask_with_quorum(const struct cli_client *client, const json_t *clust
         {"/api/v1/remotes?nodes=all", remotes_find},
         {"/api/v1/mirrors", mirrors_find},
         {"/api/v1/scans?n=0", scans_find},
-        {"/api/v1/exceptions", exceptions_find},
+        {"/api/v1/exceptions", exceptions_find, .is_filtered = true},
         {"/api/v1/webhooks", webhooks_find},
         {"/api/v1/lease-holders", lease_holders_find},
         {"/api/v1/robots", robots_and_keys_find},

@@ -160,7 +160,7 @@ void gc_waiting_ask(const struct cli_client *client, const json_t *cluster, stru
     if (json_member_string(cluster, "leader") != NULL &&
         (cluster_has_problem(cluster, "no_room") ||
          cluster_has_problem(cluster, "no_room_for_copies"))) {
-        (void)findings_ask(client, "/api/v1/gc/preview", waiting_find, out);
+        (void)findings_ask(client, &(struct doctor_check){"/api/v1/gc/preview", waiting_find}, out);
     }
 }
 
