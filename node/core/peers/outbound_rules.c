@@ -15,17 +15,22 @@
 #include <strings.h>
 
 #define ADDRESS_TEXT 80
+#define PORTS        3
+
+static struct bytes address_at(const struct member_record *member, size_t i)
+{
+    return (struct bytes[PORTS]){member->raft_address, member->data_address,
+                                 member->client_address}[i];
+}
 
 static bool has_address(const struct member_record *member, const struct sockaddr *address)
 {
-    const struct bytes addresses[] = {member->raft_address, member->data_address,
-                                      member->client_address};
     struct sockaddr_storage own;
     struct reason why;
     char text[ADDRESS_TEXT];
 
-    for (size_t i = 0; i < 3; i++) {
-        snprintf(text, sizeof text, "%.*s", BYTES_ARG(addresses[i]));
+    for (size_t i = 0; i < PORTS; i++) {
+        snprintf(text, sizeof text, "%.*s", BYTES_ARG(address_at(member, i)));
         if ((address_parse(text, &own, &why) == OK &&
              address_is_same((const struct sockaddr *)&own, address)) ||
             resolver_may_be(text, address)) {
@@ -57,10 +62,10 @@ void outbound_rules_prepare(struct catalog *catalog)
 
     catalog_read(catalog, &txn);
     MEMBER_FOR_EACH (member, &txn) {
-        snprintf(text, sizeof text, BYTES_FMT, BYTES_ARG(member.client_address));
-        resolver_prepare(text);
-        snprintf(text, sizeof text, BYTES_FMT, BYTES_ARG(member.data_address));
-        resolver_prepare(text);
+        for (size_t i = 0; i < PORTS; i++) {
+            snprintf(text, sizeof text, BYTES_FMT, BYTES_ARG(address_at(&member, i)));
+            resolver_prepare(text);
+        }
     }
     catalog_read_end(&txn);
 }
@@ -75,13 +80,11 @@ static bool is_called(struct bytes name, struct bytes member)
 
 static bool has_name(const struct member_record *member, struct bytes name, unsigned port)
 {
-    const struct bytes addresses[] = {member->raft_address, member->data_address,
-                                      member->client_address};
     char suffix[16];
 
     snprintf(suffix, sizeof suffix, ":%u", port);
-    for (size_t i = 0; i < 3; i++) {
-        struct bytes address = addresses[i], end = bytes_of_string(suffix);
+    for (size_t i = 0; i < PORTS; i++) {
+        struct bytes address = address_at(member, i), end = bytes_of_string(suffix);
 
         if (bytes_ends_with(address, end) &&
             (is_called(name, member->name) ||
