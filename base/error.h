@@ -54,6 +54,8 @@ struct reason {
 };
 
 #define MUST_USE __attribute__((warn_unused_result))
+/* For a large variable on a hot path, which the hardened build would otherwise fill with zeros. */
+#define UNCLEARED __attribute__((uninitialized))
 
 /* Returns the name for logs and wire formats, such as "ERROR_IO". */
 const char *error_name(enum error error);

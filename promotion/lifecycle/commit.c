@@ -273,7 +273,7 @@ static void note(const struct command_context *context, struct promotion *promot
 static void commit_open(const struct command_context *context, struct promotion *promotion,
                         const struct digest *checked, struct outcome *outcome)
 {
-    struct evaluation evaluation;
+    struct evaluation evaluation UNCLEARED;
 
     /* The command has newer evidence than the note of an earlier check. */
     if (storage_code_is_note(promotion->code)) {

@@ -73,7 +73,7 @@ static bool has_ever_named(const struct comparison *comparison, struct bytes tag
 static struct bytes version_or_source(const struct comparison *comparison, struct bytes version,
                                       const struct digest *digest)
 {
-    struct releases source;
+    struct releases source UNCLEARED;
 
     if (version.size == 0) {
         releases_open_empty(comparison->target.txn, comparison->from, comparison->item->source,
@@ -303,7 +303,7 @@ static void compare(struct comparison *comparison, struct precedent *out)
 void precedent_find(struct catalog_txn *txn, const struct stage *stage,
                     const struct promotion_item *item, struct precedent *out)
 {
-    struct comparison comparison; /* An initializer would clear the large list. */
+    struct comparison comparison UNCLEARED;
 
     *out = (struct precedent){.kind = PRECEDENT_NONE};
     comparison.from = stage->from;

@@ -8,7 +8,7 @@ void succession_version(struct catalog_txn *txn, const struct stage *stage,
                         const struct promotion_item *item, char out[TAG_MAX_SIZE + 1])
 {
     struct release_entry entry = {.digest = item->root, .n_tags = item->n_tags};
-    struct releases releases;
+    struct releases releases UNCLEARED;
 
     for (size_t i = 0; i < item->n_tags; i++) {
         entry.tags[i].name = item->tags[i].name;

@@ -432,7 +432,7 @@ static bool wants_sleep(const struct promotion_call *call, const struct evaluati
 
 void promotion_call_evaluate(struct promotion_call *call)
 {
-    struct evaluation evaluation;
+    struct evaluation evaluation UNCLEARED;
     struct promotion promotion;
     struct catalog_txn txn;
     bool is_visible, is_verifying;
