@@ -1,3 +1,6 @@
+/* Unlike EVP, the functions below it have a plain context. See also base/sha256.c. */
+#define OPENSSL_SUPPRESS_DEPRECATED
+
 #include "base/digest.h"
 
 #include "base/assert.h"
@@ -5,18 +8,14 @@
 #include "base/error.h"
 #include "base/hex.h"
 
-#include <openssl/evp.h>
+#include <assert.h>
+#include <openssl/sha.h>
 
 static const struct {
     enum digest_algorithm algorithm;
     const char *name;
     uint8_t size;
 } algorithms[] = {{DIGEST_SHA256, "sha256", 32}, {DIGEST_SHA512, "sha512", 64}};
-
-static const EVP_MD *digest_md(enum digest_algorithm algorithm)
-{
-    return algorithm == DIGEST_SHA512 ? EVP_sha512() : EVP_sha256();
-}
 
 static bool is_algorithm_text(struct bytes text)
 {
@@ -133,40 +132,59 @@ bool digest_equal(const struct digest *a, const struct digest *b)
 
 void digest_of(enum digest_algorithm algorithm, struct bytes content, struct digest *out)
 {
-    unsigned size = 0;
+    struct hasher hasher;
 
-    *out = (struct digest){.algorithm = (uint8_t)algorithm};
-    CHECK(EVP_Digest(content.data, content.size, out->raw, &size, digest_md(algorithm), NULL) == 1);
-    out->size = (uint8_t)size;
+    hasher_init(&hasher, algorithm);
+    hasher_update(&hasher, content);
+    hasher_peek(&hasher, out);
 }
+
+/* --- hashers ---------------------------------------------------------------------------------- */
+
+union context {
+    SHA256_CTX sha256;
+    SHA512_CTX sha512;
+};
+
+static_assert(sizeof((struct hasher){0}.context) == sizeof(union context), "it holds the context");
 
 void hasher_init(struct hasher *hasher, enum digest_algorithm algorithm)
 {
+    void *context = hasher->context;
+
     hasher->algorithm = algorithm;
-    hasher->context = EVP_MD_CTX_new();
-    CHECK(hasher->context != NULL);
-    CHECK(EVP_DigestInit_ex(hasher->context, digest_md(algorithm), NULL) == 1);
+    CHECK((algorithm == DIGEST_SHA512 ? SHA512_Init(context) : SHA256_Init(context)) == 1);
 }
 
 void hasher_update(struct hasher *hasher, struct bytes bytes)
 {
-    CHECK(EVP_DigestUpdate(hasher->context, bytes.data, bytes.size) == 1);
+    void *context = hasher->context;
+
+    CHECK((hasher->algorithm == DIGEST_SHA512
+               ? SHA512_Update(context, bytes.data, bytes.size)
+               : SHA256_Update(context, bytes.data, bytes.size)) == 1);
 }
 
 void hasher_peek(const struct hasher *hasher, struct digest *out)
 {
-    EVP_MD_CTX *copy = EVP_MD_CTX_new();
-    unsigned size = 0;
+    bool is_long = hasher->algorithm == DIGEST_SHA512;
+    union context copy;
 
-    CHECK(copy != NULL && EVP_MD_CTX_copy_ex(copy, hasher->context) == 1);
-    *out = (struct digest){.algorithm = (uint8_t)hasher->algorithm};
-    CHECK(EVP_DigestFinal_ex(copy, out->raw, &size) == 1);
-    out->size = (uint8_t)size;
-    EVP_MD_CTX_free(copy);
+    memcpy(&copy, hasher->context, sizeof copy);
+    *out = (struct digest){.algorithm = (uint8_t)hasher->algorithm,
+                           .size = is_long ? SHA512_DIGEST_LENGTH : SHA256_DIGEST_LENGTH};
+    CHECK((is_long ? SHA512_Final(out->raw, &copy.sha512) : SHA256_Final(out->raw, &copy.sha256)) ==
+          1);
 }
 
-void hasher_release(struct hasher *hasher)
+bool hasher_is_usable(const struct hasher *hasher, uint64_t size)
 {
-    EVP_MD_CTX_free(hasher->context);
-    hasher->context = NULL;
+    union context copy;
+
+    memcpy(&copy, hasher->context, sizeof copy);
+    return hasher->algorithm == DIGEST_SHA512
+               ? copy.sha512.num == size % SHA512_CBLOCK &&
+                     copy.sha512.md_len == SHA512_DIGEST_LENGTH
+               : hasher->algorithm == DIGEST_SHA256 && copy.sha256.num == size % SHA256_CBLOCK &&
+                     copy.sha256.md_len == SHA256_DIGEST_LENGTH;
 }

@@ -35,17 +35,17 @@ bool digest_equal(const struct digest *a, const struct digest *b);
 int digest_compare(const void *left, const void *right);
 void digest_of(enum digest_algorithm algorithm, struct bytes content, struct digest *out);
 
-/* Incremental hashing; any thread, one at a time. */
+/* Incremental hashing. It is plain data, which may be copied, or saved in a file. */
 struct hasher {
-    /* Private. */
-    void *context;
     enum digest_algorithm algorithm;
+    uint64_t context[27]; /* Private. */
 };
 
 void hasher_init(struct hasher *hasher, enum digest_algorithm algorithm);
 void hasher_update(struct hasher *hasher, struct bytes bytes);
 /* The digest of the bytes so far; hashing can continue. */
 void hasher_peek(const struct hasher *hasher, struct digest *out);
-void hasher_release(struct hasher *hasher);
+/* For a hasher of size bytes that was read from a file: are the functions above safe to call? */
+bool hasher_is_usable(const struct hasher *hasher, uint64_t size);
 
 #endif

@@ -199,9 +199,6 @@ static void close_stream(struct source_stream *stream)
     if (self->fd >= 0) {
         close(self->fd);
     }
-    if (self->is_checked) {
-        hasher_release(&self->hasher);
-    }
     backup_store_read_end(&self->batch);
     free(self);
 }

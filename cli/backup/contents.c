@@ -195,7 +195,6 @@ enum error content_check(const struct content_item *item, int fd, struct progres
         error = errno == EIO ? ERROR_DIGEST : fail_errno(why, errno, "read the backup");
     }
     hasher_peek(&hasher, &found);
-    hasher_release(&hasher);
     free(piece);
     return error == OK && !digest_equal(&found, &item->digest) ? ERROR_DIGEST : error;
 }

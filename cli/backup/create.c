@@ -247,7 +247,6 @@ static enum error take_stream(struct creation *creation, const struct content_it
         }
     }
     hasher_peek(&hasher, &found);
-    hasher_release(&hasher);
     free(piece);
     return error == OK && (*taken != item->size || !digest_equal(&found, &item->digest))
                ? fail(why, ERROR_DIGEST, "the received content does not match its digest")

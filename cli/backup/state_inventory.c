@@ -52,7 +52,6 @@ static enum error digest_of_file(int fd, struct digest *out, struct reason *why)
     hasher_init(&hasher, DIGEST_SHA256);
     error = read_from(fd, 0, hash, &hasher, why);
     hasher_peek(&hasher, out);
-    hasher_release(&hasher);
     return error;
 }
 

@@ -103,7 +103,6 @@ static enum error download(const struct load *load, int file, struct reason *why
         }
     }
     hasher_peek(&hasher, &digest);
-    hasher_release(&hasher);
     reader_blob_close(blob);
     return error == OK && !digest_equal(&digest, &load->layer)
                ? fail(why, ERROR_DIGEST, "its layer does not match the digest %s", text)

@@ -122,7 +122,6 @@ static enum error hash_entry(struct conversion *conversion, struct entry *entry,
         at += n;
     }
     hasher_peek(&hasher, &entry->digest);
-    hasher_release(&hasher);
     return error;
 }
 

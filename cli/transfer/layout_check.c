@@ -157,7 +157,6 @@ static enum error check_bytes(struct walk *walk, const struct digest *digest,
         (void)progress_add(&walk->progress, n);
     }
     hasher_peek(&hasher, &found);
-    hasher_release(&hasher);
     return error != OK || digest_equal(&found, digest)
                ? error
                : fail(why, ERROR_CORRUPT, "its content is damaged");

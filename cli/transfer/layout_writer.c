@@ -72,7 +72,6 @@ static enum error hash_file(struct layout_writer *writer, uint64_t offset, uint6
         size -= n;
     }
     hasher_peek(&hasher, &found);
-    hasher_release(&hasher);
     return error == OK && !digest_equal(&found, digest) ? ERROR_DIGEST : error;
 }
 
@@ -297,7 +296,6 @@ static enum error copy(struct layout_writer *writer, uint64_t at, uint64_t size,
         }
     }
     hasher_peek(&hasher, &found);
-    hasher_release(&hasher);
     return error == OK && (taken != size || !digest_equal(&found, digest))
                ? fail(why, ERROR_DIGEST, "the received content does not match its digest")
                : error;

@@ -65,7 +65,7 @@ struct loss {
     /* The object was wrong, so the end of this needs a verdict. */
     bool was_wrong;
     unsigned n_rechecks;
-    /* The next fields belong to a check of the object. The hasher exists in LOSS_CHECKING. */
+    /* The next fields belong to a check of the object. */
     struct hasher hasher;
     uint64_t size, n_read;
     struct periodic pause;
@@ -91,7 +91,6 @@ static void stop_check(struct loss *loss)
 {
     if (loss->step == LOSS_CHECKING) {
         s3_cancel(&loss->request);
-        hasher_release(&loss->hasher);
         loss->step = LOSS_WAITING;
     }
 }

@@ -84,7 +84,6 @@ static void ended_cb(void *data)
     if (put->fd >= 0) {
         close(put->fd);
     }
-    hasher_release(&put->hasher);
     chunk_sums_release(&put->sums);
     free(put->etags);
     free(put);

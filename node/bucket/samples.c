@@ -144,8 +144,6 @@ static void read_end(struct object_read *read, const struct reason *failure)
 
     s3_cancel(&read->request);
     hasher_peek(&read->hasher, &read->hash);
-    hasher_release(&read->hasher);
-    hasher_release(&read->whole);
     list_remove(&read->link);
     LIST_FOR_EACH (link, &read->waiting) {
         struct cold_sample *sample = container_of(link, struct cold_sample, link);

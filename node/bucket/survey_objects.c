@@ -258,11 +258,7 @@ static void read_whole(struct survey *survey)
 {
     static const struct s3_events events = {.piece = whole_piece_cb, .done = whole_done_cb};
 
-    if (survey->is_hashing) {
-        hasher_release(&survey->hasher);
-    }
     hasher_init(&survey->hasher, (enum digest_algorithm)survey->name.digest.algorithm);
-    survey->is_hashing = true;
     survey->n_read = 0;
     get(survey, survey->key, 0, 0, &events);
 }

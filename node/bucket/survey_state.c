@@ -18,9 +18,6 @@ static void client_closed_cb(void *data)
     struct survey *survey = data;
 
     survey->cb(survey->data, survey->why.text[0] != '\0' ? &survey->why : NULL);
-    if (survey->is_hashing) {
-        hasher_release(&survey->hasher);
-    }
     buffer_release(&survey->owner_file);
     free(survey->token);
     free(survey->marks);

@@ -61,7 +61,6 @@ struct survey {
     unsigned n_recoveries; /* How often its streak of failures has ended. */
     bool is_refusing;      /* The last object that was asked for is refused for good. */
     struct hasher hasher;
-    bool is_hashing;
     /* Lifecycle rules. */
     bool has_asked_adopted;
     /* The end. */

@@ -73,7 +73,6 @@ static enum error purpose_of(const struct cluster_files *files, const char *toke
     add_labels(&hasher, &files->labels);
     error = add_resident(&hasher, files->directory, why);
     hasher_peek(&hasher, &digest);
-    hasher_release(&hasher);
     digest_format(&digest, text);
     return error;
 }

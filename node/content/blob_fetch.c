@@ -81,7 +81,6 @@ static void fetch_done(struct holder_read *read, enum error error, const struct 
     bool is_whole = error == OK && fetch_is_right(fetch);
     struct blob_answer *answer = fetch->answer;
 
-    hasher_release(&fetch->hasher);
     if (error == OK && !is_whole && !fetch->has_begun && ++fetch->n_wrong < HOLDERS_MAX) {
         hasher_init(&fetch->hasher, read->digest.algorithm);
         buffer_clear(&fetch->content);

@@ -23,6 +23,7 @@
 #include "node/content/forget.h"
 #include "node/content/relay_targets.h"
 #include "node/content/slow_members.h"
+#include "node/content/upload_request.h"
 #include "node/content/uploads.h"
 #include "node/core/peers/body.h"
 #include "node/core/peers/peers.h"
@@ -244,7 +245,7 @@ static void lane_start(struct relay *relay, size_t target)
 {
     static const struct peer_events events = {.taken = lane_taken_cb, .done = lane_done_cb};
     struct lane *lane = &relay->lanes[relay->n_lanes++];
-    char path[128];
+    char path[160];
 
     lane->relay = relay;
     lane->target = target;
@@ -253,8 +254,10 @@ static void lane_start(struct relay *relay, size_t target)
     lane->begun_ms = clock_monotonic_ms();
     lane->is_running = true;
     relay->n_running++;
-    snprintf(path, sizeof path, "/internal/v1/uploads/%s?offset=%" PRIu64,
-             relay->session->targets[target].id.text, lane->sent);
+    snprintf(path, sizeof path,
+             "/internal/v1/uploads/%s?offset=%" PRIu64 "&" UPLOAD_ALGORITHM_QUERY "=%s",
+             relay->session->targets[target].id.text, lane->sent,
+             digest_algorithm_name(upload_algorithm(relay->session->upload)));
     peer_request_init(&lane->request, lane->member, "PUT", path, &events);
     peer_request_header(&lane->request, UPLOAD_USER_HEADER, bytes_of_string(relay->session->actor));
     peer_request_stream(&lane->request, -1);

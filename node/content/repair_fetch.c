@@ -283,6 +283,7 @@ static void fetch_ask(struct repair_fetch *fetch)
     snprintf(target, sizeof target, "/internal/v1/blobs/%s", text);
     if (fetch->upload == NULL) {
         fetch->upload = upload_create(fetch->worker->content->blobs);
+        upload_expect(fetch->upload, fetch->digest.algorithm);
         fetch->received = 0;
     }
     fetch->begun_at = fetch->received;

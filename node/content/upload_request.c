@@ -461,6 +461,16 @@ static bool may_hold(const struct upload_request *request)
             (!request->is_relayed || (session->is_own && !copies_are_many(request->worker))));
 }
 
+void upload_take_algorithm(struct session *session, struct exchange *exchange)
+{
+    struct bytes name;
+
+    if (exchange_query(exchange, UPLOAD_ALGORITHM_QUERY, 0, &name) &&
+        bytes_equal_string(name, digest_algorithm_name(DIGEST_SHA512))) {
+        upload_expect(session->upload, DIGEST_SHA512);
+    }
+}
+
 void upload_request_body(struct upload_request *request, bool is_relayed, upload_request_cb stored)
 {
     static const struct exchange_sink sink = {.piece = body_piece, .end = body_end};
@@ -468,6 +478,9 @@ void upload_request_body(struct upload_request *request, bool is_relayed, upload
     PRE(request->session->state == SESSION_OPEN);
     request->stored = stored;
     request->is_relayed = is_relayed;
+    if (request->digest.algorithm != 0) {
+        upload_expect(request->session->upload, request->digest.algorithm);
+    }
     if (!exchange_has_body(request->exchange)) {
         request->is_ended = request->is_stored = true;
         start_relay(request); /* A target may still be behind. */

@@ -72,4 +72,8 @@ void upload_request_fail(struct upload_request *request, enum error error,
                          const struct reason *why);
 void upload_request_answer(struct upload_request *request, unsigned status);
 
+/* The query parameter that announces the algorithm of an upload's digest. */
+#define UPLOAD_ALGORITHM_QUERY "digest-algorithm"
+void upload_take_algorithm(struct session *session, struct exchange *exchange);
+
 #endif

@@ -204,13 +204,11 @@ static bool is_acceptable(const struct download *download)
 
 static void finish_download(struct download *download)
 {
-    bool is_known = download->digest.algorithm == DIGEST_SHA256;
-
-    if (is_known && !is_acceptable(download)) {
+    if (!is_acceptable(download)) {
         refuse_content(download);
     } else if (download->is_passing) {
         end_download(download);
-    } else if (!is_known || is_kept(download)) { /* The commit computes other digests. */
+    } else if (is_kept(download)) {
         commit(download);
     } else {
         download->state = DOWNLOAD_COMPLETE;
@@ -365,6 +363,7 @@ static void begin(struct download *download)
         download->upload = download->is_passing
                                ? upload_create_in_memory(download->first)
                                : upload_create(download->downloads->home->content->blobs);
+        upload_expect(download->upload, download->digest.algorithm);
     }
     if (download->growing == NULL) {
         download->growing = growing_file_create(download->size);

@@ -87,7 +87,6 @@ static bool has_room(struct downloads *downloads, uint64_t size)
                                NULL) == OK;
 }
 
-/* Other digests than SHA-256 can only be checked with a file of the whole content. */
 static bool may_pass(const struct downloads *downloads, const struct follower *follower)
 {
     size_t n = 0, n_excerpts = 0;
@@ -96,9 +95,7 @@ static bool may_pass(const struct downloads *downloads, const struct follower *f
         n += container_of(item, struct download, link)->is_passing;
         n_excerpts += container_of(item, struct download, link)->first > 0;
     }
-    return follower->need == FOLLOW_EXCERPT
-               ? n_excerpts < EXCERPTS_MAX
-               : n < PASSING_MAX && follower->digest.algorithm == DIGEST_SHA256;
+    return follower->need == FOLLOW_EXCERPT ? n_excerpts < EXCERPTS_MAX : n < PASSING_MAX;
 }
 
 /* NULL: the disk has no room, and the content cannot pass through. */

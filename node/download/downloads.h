@@ -33,7 +33,7 @@ struct worker;
 enum follow_need {
     /* The bytes, from a file if the disk has space and otherwise through memory. */
     FOLLOW_BYTES,
-    FOLLOW_PASSING, /* The bytes through memory, if the digest can be verified that way. */
+    FOLLOW_PASSING, /* The bytes through memory. */
     FOLLOW_SHARED,  /* The bytes from a file, while it grows. */
     FOLLOW_FILE,    /* A file with the whole blob. */
     FOLLOW_COPY,    /* A stored blob on this node, even if the follower leaves early. */

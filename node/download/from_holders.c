@@ -94,8 +94,7 @@ static void followed_cb(void *answer, enum error error, const struct reason *why
     }
 }
 
-/* A range must not wait for the bytes before it, and a backup reads each blob only once. A download
- * can check other digests than SHA-256 only by storing the blob. */
+/* A range must not wait for the bytes before it, and a backup reads each blob only once. */
 void from_holders_serve(struct blob_answer *answer)
 {
     uint64_t size = answer->record.size;
@@ -111,8 +110,7 @@ void from_holders_serve(struct blob_answer *answer)
 
     control_status(answer->worker->control, &log);
     if (size > 0 && answer->range.length == size && answer->parts == NULL && !answer->is_uncached &&
-        answer->record.n_holders > 0 && answer->digest.algorithm == DIGEST_SHA256 &&
-        !health_has_bad_disk(log.health)) {
+        answer->record.n_holders > 0 && !health_has_bad_disk(log.health)) {
         follow_start(answer->worker->content->from_holders, answer->exchange, &options);
     } else {
         blob_fetch_start(answer);

@@ -261,6 +261,7 @@ static void post_session(struct exchange *exchange)
         upload_finish_start(exchange, session, &digest, 0);
         return;
     }
+    upload_take_algorithm(session, exchange);
     set_progress(exchange, session->uuid, 0);
     session_back(exchange, session);
     exchange_answer(exchange, 202, NULL, BYTES_NONE);
@@ -281,7 +282,7 @@ void upload_post_handler(struct exchange *exchange)
     struct bytes text;
     struct digest digest;
 
-    if (exchange_query(exchange, "digest-algorithm", 0, &text) &&
+    if (exchange_query(exchange, UPLOAD_ALGORITHM_QUERY, 0, &text) &&
         !bytes_equal_string(text, "sha256") && !bytes_equal_string(text, "sha512")) {
         exchange_fail_as(exchange, 400, "DIGEST_INVALID", NULL,
                          "digest-algorithm must be sha256 or sha512");

@@ -86,7 +86,6 @@ static enum error hash_file(struct cli_look *look, const struct stat *status)
         hasher_update(&hasher, bytes_of(piece, n > 0 ? (size_t)n : 0));
     } while (n > 0 || failure == EINTR);
     hasher_peek(&hasher, &digest);
-    hasher_release(&hasher);
     digest_format_hex(&digest, look->checksum.hex);
     if (failure != 0) {
         return fail_errno(&look->why, failure, "reading %s", look->path);

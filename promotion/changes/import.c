@@ -197,7 +197,6 @@ static void hash_plan(struct import *import)
         }
     }
     hasher_peek(&hasher, &import->record.plan_hash);
-    hasher_release(&hasher);
 }
 
 static enum error add_items(struct import *import, struct reason *why)

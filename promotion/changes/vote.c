@@ -314,7 +314,6 @@ void pending_change_hash_body(struct pending_change *pending)
     hasher_update(&hasher, bytes_of(pending->subject, strlen(pending->subject) + 1));
     hasher_update(&hasher, pending->body);
     hasher_peek(&hasher, &pending->revision);
-    hasher_release(&hasher);
 }
 
 bool vote_passes(const struct command_context *context, const struct pending_change *pending,

@@ -196,7 +196,6 @@ static void hash_value(const char *name, const json_t *value, uint8_t out[HASH_S
     hasher_update(&hasher,
                   json_is_string(value) ? json_bytes(value) : bytes_of(parts, n * HASH_SIZE));
     hasher_peek(&hasher, &digest);
-    hasher_release(&hasher);
     free(parts);
     memcpy(out, digest.raw, HASH_SIZE);
 }

@@ -290,7 +290,6 @@ static void closure_finish(struct closure *closure)
     }
     CHECK(buffer_status(&packed) == OK);
     hasher_peek(&hasher, &closure->hash);
-    hasher_release(&hasher);
     buffer_release(&packed);
 }
 

@@ -142,7 +142,6 @@ enum error blob_hash_file(int fd, enum digest_algorithm algorithm, struct digest
         offset += n;
     } while (error == OK && n == READ_PIECE);
     hasher_peek(&hasher, out);
-    hasher_release(&hasher);
     free(piece);
     errno = code;
     return error;

@@ -103,10 +103,6 @@ void blob_scan_answer(const struct blob_scan *scan, struct digest *out)
 void blob_scan_close(struct blob_scan *scan)
 {
     close(scan->fd);
-    if (scan->is_challenged) {
-        hasher_release(&scan->answer);
-    }
-    hasher_release(&scan->hasher);
     chunk_sums_release(&scan->sums);
     free(scan->piece);
     free(scan);

@@ -1,5 +1,4 @@
-/* An upload: a staging file that grows, is hashed with SHA-256 on the way, and ends as a blob or is
- * dropped.
+/* An upload: a staging file that grows, is hashed on the way, and ends as a blob or is dropped.
  *
  *   create -> (append | rewind)* -> commit -> discard
  *                any error ---------------------^
@@ -21,7 +20,6 @@
 #include "base/failpoint.h"
 #include "base/memory.h"
 #include "base/pool.h"
-#include "base/sha256.h"
 #include "store/blobs/blob_store.h"
 #include "store/blobs/chunk_sums.h"
 #include "store/blobs/left.h"
@@ -55,12 +53,12 @@ struct upload {
     bool is_spent;
     bool has_replaced; /* The staging name now has the blob's earlier file. */
     uint64_t size, written_behind;
-    struct sha256 hash;
+    struct hasher hash;
     struct chunk_sums sums;
     bool hash_is_stale; /* The commit hashes the file again. */
     struct {
         uint64_t size;
-        struct sha256 hash;
+        struct hasher hash;
         uint32_t sum;
     } checkpoint;
     /* The operation under way. */
@@ -81,7 +79,7 @@ struct upload *upload_create(struct blob_store *store)
 
     upload->store = store;
     upload->fd = -1;
-    sha256_init(&upload->hash);
+    hasher_init(&upload->hash, DIGEST_SHA256);
     chunk_sums_init(&upload->sums);
     upload_checkpoint(upload);
     return upload;
@@ -94,6 +92,20 @@ struct upload *upload_create_in_memory(uint64_t offset)
     upload->size = offset;
     upload->hash_is_stale = offset > 0;
     return upload;
+}
+
+void upload_expect(struct upload *upload, enum digest_algorithm algorithm)
+{
+    PRE(!upload->is_busy);
+    if (upload->size == 0) {
+        hasher_init(&upload->hash, algorithm);
+        upload_checkpoint(upload);
+    }
+}
+
+enum digest_algorithm upload_algorithm(const struct upload *upload)
+{
+    return upload->hash.algorithm;
 }
 
 uint64_t upload_size(const struct upload *upload)
@@ -112,10 +124,10 @@ bool upload_is(const struct upload *upload, const struct digest *digest)
     struct digest actual;
 
     PRE(!upload->is_busy);
-    if (digest->algorithm != DIGEST_SHA256 || upload->hash_is_stale) {
+    if (digest->algorithm != upload->hash.algorithm || upload->hash_is_stale) {
         return false;
     }
-    sha256_peek(&upload->hash, &actual);
+    hasher_peek(&upload->hash, &actual);
     return digest_equal(&actual, digest);
 }
 
@@ -164,7 +176,7 @@ static enum error append_work(struct upload *upload, struct reason *why)
     }
     write_behind(upload, upload->size + piece.size);
     if (!upload->hash_is_stale) {
-        sha256_update(&upload->hash, piece);
+        hasher_update(&upload->hash, piece);
         chunk_sums_update(&upload->sums, piece);
     }
     upload->size += piece.size;
@@ -190,8 +202,8 @@ static enum error rewind_work(struct upload *upload, struct reason *why)
 
 static enum error upload_digest(struct upload *upload, struct digest *out, struct reason *why)
 {
-    if (upload->expected.algorithm == DIGEST_SHA256 && !upload->hash_is_stale) {
-        sha256_peek(&upload->hash, out);
+    if (upload->expected.algorithm == upload->hash.algorithm && !upload->hash_is_stale) {
+        hasher_peek(&upload->hash, out);
         return OK;
     }
     return blob_hash_file(upload->fd, upload->expected.algorithm, out, &upload->sums, why);
@@ -375,7 +387,7 @@ static void leave_hash(const struct upload *upload)
     struct digest so_far;
     struct buffer sums;
 
-    sha256_peek(&upload->hash, &so_far);
+    hasher_peek(&upload->hash, &so_far);
     chunk_sums_pack(&upload->sums, &so_far, &sums);
     (void)!durable_write_at(upload->fd, bytes_of(&upload->hash, sizeof upload->hash), upload->size,
                             NULL);
@@ -391,10 +403,10 @@ static bool return_hash(struct upload *upload)
 
     if (durable_read_at(upload->fd, &upload->hash, sizeof upload->hash, upload->size, &n, NULL) !=
             OK ||
-        n < sizeof upload->hash || !sha256_is_usable(&upload->hash, upload->size)) {
+        n < sizeof upload->hash || !hasher_is_usable(&upload->hash, upload->size)) {
         return false;
     }
-    sha256_peek(&upload->hash, &so_far);
+    hasher_peek(&upload->hash, &so_far);
     return blob_sums_read(upload->fd, upload->size + n, &so_far, upload->size, &upload->sums) == OK;
 }
 
@@ -434,7 +446,10 @@ static enum error return_file(struct upload *upload, const char *name, struct re
     if (!S_ISREG(status.st_mode) || (uint64_t)status.st_size < upload->size) {
         return fail(why, ERROR_CORRUPT, "uploads/%s is truncated", name);
     }
-    upload->hash_is_stale = !return_hash(upload);
+    if (!return_hash(upload)) {
+        upload->hash_is_stale = true;
+        hasher_init(&upload->hash, DIGEST_SHA256);
+    }
     if (ftruncate(upload->fd, (off_t)upload->size) != 0 ||
         renameat(uploads, name, uploads, upload->name) != 0) {
         return fail_errno(why, errno, "cut and rename uploads/%s", name);

@@ -2,12 +2,10 @@
 #define STORE_BLOBS_UPLOAD_H
 
 #include "base/bytes.h"
+#include "base/digest.h"
 #include "store/blobs/blob_store.h"
 
 /* Uploads: content arrives piece by piece in a staging file, and a commit makes it a blob. */
-
-struct blob_store;
-struct digest;
 
 /* Begin an upload; its staging file is created in the pool when it is first needed. At most one
  * operation at a time on an upload. */
@@ -15,6 +13,10 @@ struct upload *upload_create(struct blob_store *store);
 /* The same with a file in memory, for content that is only passed on: it cannot be committed or
  * left. It begins at offset, and upload_forget_before() keeps it small. */
 struct upload *upload_create_in_memory(uint64_t offset);
+/* An upload is hashed with SHA-256, unless this names another algorithm while it is empty. A commit
+ * with a digest of a different algorithm has to read the whole file again. */
+void upload_expect(struct upload *upload, enum digest_algorithm algorithm);
+enum digest_algorithm upload_algorithm(const struct upload *upload);
 /* Append and hash; bytes are borrowed until the callback. After an error the upload can only be
  * discarded. */
 void upload_append(struct upload *upload, uv_loop_t *loop, struct bytes bytes, upload_cb cb,

@@ -17,12 +17,12 @@ REPOSITORIES = (f"large/r{number}" for number in itertools.count())
 class Push:
     """The layer has so many MiB, which all differ."""
 
-    def __init__(self, cluster, size):
+    def __init__(self, cluster, size, algorithm="sha256"):
         self.cluster, self.size, self.filler = cluster, size, os.urandom(MIB - 8)
-        whole = hashlib.sha256()
+        whole = hashlib.new(algorithm)
         for number in range(size):
             whole.update(self.block(number))
-        self.digest = f"sha256:{whole.hexdigest()}"
+        self.digest = f"{algorithm}:{whole.hexdigest()}"
         self.silence = 0  # The longest time, in seconds, for which the client could not send or had no answer.
         self.begin()
 
@@ -37,7 +37,8 @@ class Push:
 
     def begin(self):
         self.repository = next(REPOSITORIES)
-        begun = self.cluster.call(1, f"/v2/{self.repository}/blobs/uploads/", "POST", b"")
+        query = "?digest-algorithm=sha512" if self.digest.startswith("sha512") else ""
+        begun = self.cluster.call(1, f"/v2/{self.repository}/blobs/uploads/{query}", "POST", b"")
         self.location = begun.headers["Location"]
 
     def send(self, first, end, half_way=lambda: None):

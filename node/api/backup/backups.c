@@ -167,7 +167,6 @@ static void copy_work(struct pool_work *work)
         }
     }
     hasher_peek(&copy->hasher, &state);
-    hasher_release(&copy->hasher);
     copy->state_size = copy->size;
     if (copy->error == OK && copy->has_inventory) {
         copy->error =

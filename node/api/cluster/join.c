@@ -288,7 +288,6 @@ static void derive_ids(struct joining *joining, const char *csr)
         hasher_update(&hasher, BYTES_LITERAL("witness"));
     }
     hasher_peek(&hasher, &digest);
-    hasher_release(&hasher);
     memcpy(joining->id.bytes, digest.raw, sizeof joining->id.bytes);
     memcpy(&joining->member, digest.raw + sizeof joining->id.bytes, sizeof joining->member);
     joining->member += joining->member == 0; /* 0 is not a valid id. */

@@ -258,6 +258,7 @@ static void put_upload(struct exchange *exchange)
                          "the upload is at %" PRIu64 " bytes on this node", size);
         return;
     }
+    upload_take_algorithm(session, exchange);
     upload_request_body(upload_request_create(exchange, session), false, append_stored);
 }
 

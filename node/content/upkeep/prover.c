@@ -131,7 +131,6 @@ static void take_proof(struct prover *prover, const struct proof *proof)
 static void prover_forget(struct prover *prover)
 {
     if (prover->digests != NULL) {
-        hasher_release(&prover->root);
         json_decref(prover->damaged);
         free(prover->digests);
         prover->digests = NULL;

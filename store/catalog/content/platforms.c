@@ -156,7 +156,6 @@ bool image_fingerprint(const struct manifest_record *manifest, struct digest *ou
         hasher_update(&hasher, bytes_of(packed, digest_pack(&reference.digest, packed)));
     }
     hasher_peek(&hasher, out);
-    hasher_release(&hasher);
     return has_layer;
 }
 

@@ -90,7 +90,6 @@ enum error inventory_write(struct catalog_txn *txn, uint64_t time_ms, const stru
     digest_format(&sum, text);
     buffer_print(&writer.piece, "%s\n", text);
     flush(&writer);
-    hasher_release(&writer.hasher);
     buffer_release(&writer.piece);
     return writer.error;
 }

@@ -1,6 +1,7 @@
 """Many clients at once, and clients that stall, make a node slower but are not refused."""
 import base64
 import contextlib
+import hashlib
 import os
 import signal
 import socket
@@ -30,12 +31,13 @@ def test_one_password_is_hashed_once_for_all(cluster):
         assert {answer.status for answer in answers} == {status}
 
 
-@pytest.mark.parametrize("size", (900_000, 5_000_000))
-def test_clients_of_a_layer_share_one_transfer(cluster, size):
+@pytest.mark.parametrize("size, algorithm", ((900_000, "sha256"), (5_000_000, "sha256"), (5_000_000, "sha512")))
+def test_clients_of_a_layer_share_one_transfer(cluster, size, algorithm):
     setting = {"repositories": "rush/**", "copies": 2, "write_quorum": 2}
     caisson.expect(cluster.call(1, "/api/v1/settings", "PUT", setting), 200)
     layer = os.urandom(size)
-    digest = cluster.push_blob(1, "rush/app", layer)
+    digest = f"{algorithm}:{hashlib.new(algorithm, layer).hexdigest()}"
+    caisson.expect(cluster.call(1, f"/v2/rush/app/blobs/uploads/?digest={digest}", "POST", layer), 201)
 
     def two_holders():
         found = {node for node in (1, 2, 3) if any(cluster.data_dir(node).rglob(digest[7:]))}

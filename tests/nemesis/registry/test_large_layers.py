@@ -30,6 +30,19 @@ def test_the_last_request_does_not_read_the_layer(nodes, case):
         cluster.resume(push.second_node())
 
 
+@pytest.mark.parametrize("case", (large_layers.resumed_after_a_restart, large_layers.resumed_after_a_lost_connection))
+def test_no_node_reads_a_layer_again_for_sha512(nodes, case):
+    cluster = nodes(3)
+    cluster.make_leader(1)
+    push = large_layers.Push(cluster, SIZE, "sha512")
+    case(push)
+    second = push.second_node()
+    cluster.kill(5 - second)  # It would fetch its copy after the 201.
+    before = cluster.bytes_read(second)
+    assert push.finish() < SIZE / 3
+    assert (cluster.bytes_read(second) - before) / large_layers.MIB < SIZE / 3
+
+
 def test_a_copy_that_is_behind_is_completed_before_the_201(nodes):
     cluster = nodes(3)
     cluster.make_leader(1)

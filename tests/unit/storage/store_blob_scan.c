@@ -118,7 +118,6 @@ static void expect_answer(const struct fixture *fixture, const struct blob_scan 
     hasher_update(&hasher, BYTES_LITERAL("challenge"));
     hasher_update(&hasher, bytes_of(fixture->content, fixture->size));
     hasher_peek(&hasher, &expected);
-    hasher_release(&hasher);
     blob_scan_answer(scan, &answer);
     assert_true(digest_equal(&answer, &expected));
 }
