@@ -105,17 +105,6 @@ json_t *cli_preview_warnings(const struct cli_client *client, const struct cli_c
     return warnings;
 }
 
-void cli_change_preview(const struct cli_args *args, struct cli_change *change)
-{
-    if (args->spelling != CLI_NEW && !args->is_dry_run) {
-        json_t *warnings = cli_preview_warnings(args->client, &change->call);
-
-        change->warnings = change->warnings != NULL ? change->warnings : json_array();
-        (void)json_array_extend(change->warnings, warnings);
-        json_decref(warnings);
-    }
-}
-
 /* --- showing ---------------------------------------------------------------------------------- */
 
 static void print_difference(FILE *to, const json_t *trial)
@@ -160,6 +149,7 @@ static void show_dry_run(const struct cli_change *change, json_t *trial)
         cli_print_data(trial);
     } else if (cli_is_quiet()) {
         print_name(change);
+        cli_print_warnings(change->warnings);
     } else {
         if (is_unchanged(change, trial)) {
             cli_line("%s", change->unchanged);
@@ -241,15 +231,16 @@ static int make(const struct cli_args *args, const struct cli_change *change, co
 
 int cli_change(const struct cli_args *args, const struct cli_change *change)
 {
+    bool is_tried = args->spelling == CLI_NEW || args->is_dry_run;
     json_t *trial = NULL;
-    int code = args->spelling == CLI_NEW || args->is_dry_run
-                   ? try_call(args->client, &change->call, change->is_stale, &trial)
-                   : CLI_OK;
+    int code = is_tried ? try_call(args->client, &change->call, change->is_stale, &trial) : CLI_OK;
+    json_t *found = is_tried ? json_copy(json_object_get(trial, "warnings"))
+                             : cli_preview_warnings(args->client, &change->call);
     struct cli_change warned = *change;
 
-    if (json_object_get(trial, "warnings") != NULL) {
-        warned.warnings = json_copy(json_object_get(trial, "warnings"));
-        (void)json_array_extend(warned.warnings, change->warnings);
+    if (found != NULL) {
+        warned.warnings = found;
+        (void)json_array_extend(found, change->warnings);
         json_decref(change->warnings);
     }
     warned.asks_if_removing &= !json_is_true(json_object_get(trial, "destroys"));

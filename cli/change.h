@@ -13,8 +13,8 @@
  *   (dry run at the server) --> (show and ask) --> the request --> show what changed
  *             `--> --dry-run: show, and stop
  *
- * New spellings always begin with the dry run, which yields the difference. Released ones only do
- * for --dry-run, so that they work with servers that have none. */
+ * New spellings always begin with the dry run, which yields the difference. Released ones take
+ * only its warnings, and go on if it fails, so that they work with servers that have none. */
 
 struct cli_change {
     struct cli_call call;  /* Its body is taken over. */
@@ -57,9 +57,6 @@ void cli_print_warnings(const json_t *warnings);
  * for cli_fetch(). */
 int cli_dry_run(const struct cli_client *client, const struct cli_call *call,
                 json_t **out) MUST_USE;
-/* Adds the warnings of that dry run to the change. cli_change() makes a dry run only for new
- * spellings; this makes it for released ones, and adds nothing if the server has none. */
-void cli_change_preview(const struct cli_args *args, struct cli_change *change);
 /* Only the warnings of that dry run, such as the gates and votes that could no longer pass. The
  * caller owns the list. NULL, without a message: there are none, or the server has no dry run. */
 json_t *cli_preview_warnings(const struct cli_client *client, const struct cli_call *call);

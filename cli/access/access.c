@@ -108,9 +108,6 @@ static int change_grants(const struct cli_args *args, const char *kind)
         json_decref(change.warnings);
         return code;
     }
-    if (strcmp(kind, "grant") != 0) {
-        cli_change_preview(args, &change);
-    }
     return cli_change(args, &change);
 }
 

@@ -151,7 +151,6 @@ static int send_change(struct setting_call *call, const json_t *body, uint64_t s
     };
     code = setting->prepare != NULL ? setting->prepare(call) : CLI_OK;
     if (code == CLI_OK) {
-        cli_change_preview(call->args, &call->change);
         return cli_change(call->args, &call->change);
     }
     json_decref(call->change.call.body);

@@ -280,7 +280,6 @@ static int run_rename(const struct cli_args *args)
                                 .name = to,
                                 .done = CLI_TEXT_OF("renamed %s to %s", from, to)};
 
-    cli_change_preview(args, &change);
     return cli_change(args, &change);
 }
 

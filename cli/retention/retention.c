@@ -303,6 +303,7 @@ static int run_put(const struct cli_args *args)
     json_t *file = config_file_as("retention", args->items[0]);
     const char *name = cli_text(file, "retention");
     struct cli_call draft = preview;
+    json_t *warnings;
     int code;
 
     if (file == NULL) {
@@ -320,6 +321,10 @@ static int run_put(const struct cli_args *args)
     draft.method = "POST";
     draft.body = json_incref(file); /* Has the name. */
     code = list_removals(args->client, draft, name);
+    warnings = cli_preview_warnings(args->client,
+                                    &(struct cli_call){"PUT", CLI_PATH(PATH "/%s", name), file});
+    cli_print_warnings(warnings);
+    json_decref(warnings);
     json_decref(file);
     return code;
 }

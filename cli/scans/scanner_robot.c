@@ -124,6 +124,7 @@ int scanner_robot_plan(struct scanner_robot *robot, const struct cli_args *args,
         struct cli_call call = key_call(robot, path);
 
         code = cli_dry_run(args->client, &call, &tried);
+        cli_print_warnings(json_object_get(tried, "warnings"));
     }
     json_decref(present);
     json_decref(tried);
