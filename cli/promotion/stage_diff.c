@@ -329,7 +329,9 @@ void cli_services_print(const json_t *document)
     print_reasons(rows);
     if (json_object_get(first, "packages") != NULL) {
         print_findings(json_object_get(first, "vulnerabilities"));
-        print_packages(json_object_get(first, "packages"));
+        print_packages(is_hidden(json_object_get(first, "vulnerabilities"))
+                           ? NULL
+                           : json_object_get(first, "packages"));
     }
 }
 

@@ -10,7 +10,7 @@ import {DESCRIPTION_LABEL} from './repository.js';
 import {versionLines} from './versions.js';
 import {me} from './visit.js';
 
-const DRILL_REPOSITORY = 'caisson/drill'; /* A search, or the address of its folder, still finds it. */
+export const DRILL_REPOSITORY = 'caisson/drill'; /* A search, or the address of its folder, still finds it. */
 const BROWSE_TABS = [['folders', 'Folders'], ['all', 'All repositories']];
 const REPOSITORY_KINDS = [['', 'Any kind'], ['image', 'Images'], ['chart', 'Helm charts'],
     ['artifact', 'Other artifacts']];

@@ -113,7 +113,8 @@ export function serviceDetails(changes, place) {
     return [
         packages && [changedFindings('Added vulnerabilities', vulnerabilities.added),
             changedFindings('Vulnerabilities of the new image', vulnerabilities.found),
-            changedFindings('Fixed vulnerabilities', vulnerabilities.fixed), changedPackages(packages)],
+            changedFindings('Fixed vulnerabilities', vulnerabilities.fixed),
+            vulnerabilities.has_scanners !== false && changedPackages(packages)],
         place.query.repository && h('p', {class: 'after'}, link(address(place.view, place.rest), 'All services'))];
 }
 

@@ -5,6 +5,7 @@ import {get} from './calls.js';
 import {h, heading, section} from './elements.js';
 import {bytes, count} from './formats.js';
 import {drawPlots, loadStatistics, periodChoice, rankingCard, sumOf} from './plot.js';
+import {DRILL_REPOSITORY} from './repositories.js';
 import {me} from './visit.js';
 
 const TOP_REPOSITORIES = 5;
@@ -42,7 +43,7 @@ export const usage = {
 };
 
 async function topRepositories(order, figure) {
-    const {repositories} = await get('repositories', {order, n: TOP_REPOSITORIES});
+    const {repositories} = await get('repositories', {order, n: TOP_REPOSITORIES, without: DRILL_REPOSITORY});
 
     return repositories.map((one) => [one.name, one[figure]]);
 }

@@ -43,6 +43,10 @@ def test_the_web_ui_leaves_out_the_same(node, open_browser):
     page.go("#/images?tab=all&q=drill", "th", "caisson/drill")
     page.go("#/diff/shop/dev/test", ".services", "web")
     assert "not scanned" not in page.text("main")
+    page.go("#/diff/shop/dev/test?repository=dev/shop/web", "a", "All services")
+    assert "unknown" not in page.text("main")
+    page.go("#/usage", "main a", "dev/shop/web")
+    assert "caisson/drill" not in page.text("main")
 
 
 def test_images_are_called_not_scanned_only_if_there_is_a_scanner(node):
