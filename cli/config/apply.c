@@ -270,8 +270,9 @@ static int try_plan(struct applying *applying, bool *destroys)
     if (args->spelling != CLI_NEW && !args->is_dry_run) { /* It works without dry runs too. */
         const struct cli_call call = call_of(applying, PATH);
 
-        json_decref(applying->warnings);
-        applying->warnings = cli_preview_warnings(args->client, &call);
+        trial = cli_preview_warnings(args->client, &call);
+        (void)json_array_extend(applying->warnings, trial);
+        json_decref(trial);
         json_decref(call.body);
         return CLI_OK;
     }
@@ -288,9 +289,6 @@ static int try_plan(struct applying *applying, bool *destroys)
         json_is_true(json_object_get(trial, "destroys")) ||
         json_is_true(json_object_get(trial, "withdraws_receipts"));
     json_decref(trial);
-    if (args->is_dry_run) {
-        config_effects_on_promotions(args->client, settings, applying->plan, applying->warnings);
-    }
     return CLI_OK;
 }
 
@@ -356,6 +354,8 @@ static int make_changes(struct applying *applying)
     if (code != CLI_OK) {
         return code;
     }
+    config_effects_on_promotions(args->client, applying->files.settings, applying->plan,
+                                 applying->warnings);
     asks = destroys && cli_asks(args);
     if (asks || (!cli_wants_data() && !cli_is_quiet())) {
         cli_difference_print(asks ? stderr : stdout, applying->changes);

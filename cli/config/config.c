@@ -240,10 +240,10 @@ static const char *const lint_usage =
     "  -f, --file PATH   a file, a folder, or - for standard input; may be repeated\n"
     "  --kind KIND       only this kind; may be repeated\n"
     "\n"
-    "Checks the keys and values of every kind, and all rules of pipelines. Warns\n"
+    "Checks the keys and types of every kind, and all rules of pipelines. Warns\n"
     "about settings that are more permissive than they look, such as a final stage\n"
     "without approvals. The command does not contact a server or read password_file.\n"
-    "To also check the files against a cluster, use `caisson apply --dry-run`.\n"
+    "Only `caisson apply --dry-run` checks all limits, and the names in a cluster.\n"
     "\n"
     "Example:\n"
     "  caisson config lint -f settings\n";

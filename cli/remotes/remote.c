@@ -319,46 +319,24 @@ static int prepare(struct setting_call *call)
 
 static const struct cli_setting remote = {"remote", REMOTES_PATH, .prepare = prepare};
 
-/* After a change of the registry. The change is made, so a failure here is none of the command. */
-static void advise(const struct cli_args *args)
+static int suggest_test(const struct cli_args *args, int code)
 {
-    const char *name = args->items[0];
-    const struct cli_call call = {.method = "GET", .path = CLI_PATH(REMOTE_PATH, name)};
-    const char *barred;
-    json_t *answer;
-
-    if (args->is_dry_run || cli_fetch(args->client, &call, &answer) != CLI_OK) {
-        return;
+    if (code == CLI_OK && !args->is_dry_run && !cli_wants_data() && !cli_is_quiet()) {
+        cli_line("To test it, run: caisson remote test %s/REPOSITORY:TAG", args->items[0]);
     }
-    barred = json_member_string(json_object_get(answer, "state"), "barred");
-    (void)fflush(stdout);
-    if (barred != NULL) {
-        cli_note("pulls from %s will fail: %s", cli_text(answer, "upstream"), barred);
-        cli_note("set remote_networks in each node's configuration file, then restart the node");
-    } else if (!cli_wants_data() && !cli_is_quiet()) {
-        cli_line("To test it, run: caisson remote test %s/REPOSITORY:TAG", name);
-    }
-    json_decref(answer);
+    return code;
 }
 
 static int run_create(const struct cli_args *args)
 {
-    int code = cli_setting_create(args);
-
-    if (code == CLI_OK) {
-        advise(args);
-    }
-    return code;
+    return suggest_test(args, cli_setting_create(args));
 }
 
 static int run_update(const struct cli_args *args)
 {
     int code = cli_setting_update(args);
 
-    if (code == CLI_OK && given.upstream != NULL) {
-        advise(args);
-    }
-    return code;
+    return given.upstream != NULL ? suggest_test(args, code) : code;
 }
 
 static int run_put(const struct cli_args *args)

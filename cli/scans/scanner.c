@@ -167,18 +167,6 @@ static int write_worker_file(const char *name, const json_t *key)
     return CLI_OK;
 }
 
-/* "ghcr.io/aquasecurity/trivy-db:2", as in Trivy's manual, is a valid name here, too. */
-static void note_host(const char *database)
-{
-    size_t n = strcspn(database, "/");
-
-    if (database[n] == '/' && memchr(database, '.', n) != NULL) {
-        cli_note("The database is read from this registry, not from the host %.*s. To get it from "
-                 "there, specify it through a remote: see `caisson remote create --help`.",
-                 (int)n, database);
-    }
-}
-
 /* The scanner first: it is the change that may be refused, or that is asked about. */
 static int change_all(const struct cli_args *args, int (*change)(const struct cli_args *args))
 {
@@ -197,12 +185,6 @@ static int change_all(const struct cli_args *args, int (*change)(const struct cl
     if (is_waiting) { /* The vote is about this very key, so the file must be written now. */
         scanner_robot_keep_keys(&made.robot);
         code = CLI_OK;
-    }
-    if (code == CLI_OK && given.database != NULL) {
-        note_host(given.database);
-    }
-    if (code == CLI_OK && given.java_database != NULL) {
-        note_host(given.java_database);
     }
     if (code == CLI_OK) {
         code = scanner_robot_apply(&made.robot, args, &key);

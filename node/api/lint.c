@@ -6,8 +6,10 @@
 #include "base/text/field_name.h"
 #include "node/api/forms/form.h"
 #include "node/api/forms/zone_rules.h"
+#include "node/api/remotes/remotes.h"
 #include "node/api/setting_patterns.h"
 #include "node/http/dry_run.h"
+#include "node/http/exchange.h"
 #include "promotion/gates/approvals.h"
 #include "promotion/gates/gate_kinds.h"
 #include "promotion/pipelines/pipeline_parse.h"
@@ -230,6 +232,32 @@ static void warn_of_months(const struct long_term *term, const json_t *setting, 
     }
 }
 
+/* --- addresses -------------------------------------------------------------------------------- */
+
+/* "ghcr.io/aquasecurity/trivy-db:2", as in Trivy's manual, is a valid name here, too. */
+static void warn_of_host(const json_t *scanner, const char *key, json_t *warnings)
+{
+    const char *name = json_member_string(scanner, key);
+    size_t n = name != NULL ? strcspn(name, "/") : 0;
+
+    if (n > 0 && name[n] == '/' && memchr(name, '.', n) != NULL) {
+        WARN(warnings,
+             "%s: it is read from this registry, not from the host %.*s; to get it from "
+             "there, specify it through a remote: see `caisson remote create --help`",
+             key, (int)n, name);
+    }
+}
+
+static void warn_of_upstream(struct worker *worker, const json_t *remote, json_t *warnings)
+{
+    const char *upstream = json_member_string(remote, "upstream");
+    struct reason why;
+
+    if (upstream != NULL && remote_is_barred(worker, upstream, &why)) {
+        WARN(warnings, "warning: pulls from %s will fail: %s", upstream, why.text);
+    }
+}
+
 /* --- any setting ------------------------------------------------------------------------------ */
 
 void lint_setting(const struct pattern_scope *scope, const char *kind, struct bytes name,
@@ -242,6 +270,10 @@ void lint_setting(const struct pattern_scope *scope, const char *kind, struct by
     if (strcmp(kind, "pipelines") == 0 && lint_pipeline(setting, own, &why) == OK &&
         scope->txn != NULL) {
         warn_of_people(scope, setting, NULL, own);
+    }
+    if (strcmp(kind, "scanners") == 0) {
+        warn_of_host(setting, "database", own);
+        warn_of_host(setting, "java_database", own);
     }
     for (size_t i = 0; i < sizeof long_terms / sizeof long_terms[0]; i++) {
         if (strcmp(kind, long_terms[i].kind) == 0) {
@@ -264,6 +296,10 @@ void lint_for_dry_run(struct exchange *exchange, const struct pattern_scope *sco
 
         lint_setting(scope, kind, name.size > 0 ? name : json_member_bytes(setting, "repositories"),
                      setting, json_object_get(fields, "warnings"));
+        if (strcmp(kind, "remotes") == 0) {
+            warn_of_upstream(exchange_worker(exchange), setting,
+                             json_object_get(fields, "warnings"));
+        }
         dry_run_add(exchange, fields);
         json_decref(fields);
     }

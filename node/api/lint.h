@@ -19,7 +19,8 @@ enum error lint_pipeline(const json_t *document, json_t *warnings, struct reason
  * catalog can tell whether users and groups exist. */
 void lint_setting(const struct pattern_scope *scope, const char *kind, struct bytes name,
                   const json_t *setting, json_t *warnings);
-/* In a dry run, adds those sentences to the answer. */
+/* In a dry run, adds those sentences to the answer, and those that depend on this node's settings.
+ */
 void lint_for_dry_run(struct exchange *exchange, const struct pattern_scope *scope,
                       const char *kind, struct bytes name, const json_t *setting);
 

@@ -61,27 +61,21 @@ static bool is_never_own(void *data, const struct sockaddr *address)
     return false;
 }
 
-/* Why this node would refuse to connect to the upstream; NULL if it would not, or if only a lookup
- * of its name can tell. */
-static json_t *barred_json(struct worker *worker, const char *upstream)
+bool remote_is_barred(struct worker *worker, const char *upstream, struct reason *why)
 {
     char host[LOCATION_HOST_MAX], with_port[LOCATION_HOST_MAX + 8];
     struct sockaddr_storage address;
     struct outbound_rules rules;
-    struct reason why;
 
     location_host(upstream, host);
     snprintf(with_port, sizeof with_port, "%s:%d", host,
              strncmp(upstream, "https:", 6) == 0 ? 443 : 80);
-    if (address_parse(host, &address, &why) != OK &&
-        address_parse(with_port, &address, &why) != OK) {
-        return NULL;
+    if (address_parse(host, &address, why) != OK && address_parse(with_port, &address, why) != OK) {
+        return false;
     }
     outbound_rules_remotes(worker->self->config, worker->catalog, &rules);
     rules.is_own = is_never_own;
-    return outbound_judge(&rules, (const struct sockaddr *)&address, &why) == OK
-               ? NULL
-               : json_string(why.text);
+    return outbound_judge(&rules, (const struct sockaddr *)&address, why) != OK;
 }
 
 static json_t *state_json(struct worker *worker, struct catalog_txn *txn,
@@ -112,9 +106,10 @@ static json_t *remote_json(struct worker *worker, struct catalog_txn *txn,
     json_t *object = remote_body_write(remote);
     json_t *state = state_json(worker, txn, remote, health);
     const char *upstream = json_member_string(object, "upstream");
+    struct reason why;
 
-    if (upstream != NULL) {
-        json_object_set_new(state, "barred", barred_json(worker, upstream));
+    if (upstream != NULL && remote_is_barred(worker, upstream, &why)) {
+        json_object_set_new(state, "barred", json_string(why.text));
     }
     json_object_set_new(object, "state", state);
     return object;

@@ -4,7 +4,7 @@ import {address, link} from './addresses.js';
 import {call, get, optional, part} from './calls.js';
 import {choice, field, form} from './controls.js';
 import {act, say, sayWhyNot, showSecret, warningLines} from './decisions.js';
-import {buttonWithDialog} from './dialog.js';
+import {buttonWithDialog, confirmAction} from './dialog.js';
 import {h, heading, mark, path, section, sectionWithActions, table} from './elements.js';
 import {code, count, moment} from './formats.js';
 import {icon} from './icons.js';
@@ -207,7 +207,6 @@ export const person = {
     draw({subject, has_password: hasPassword, grants, deny, group, robot}) {
         const name = nameOf(subject);
         const route = `access/subjects/${part(subject)}`;
-        const change = (kind, grant) => act('POST', route, {[kind]: [grant]});
         const revoke = ({actions, repositories}, kind, verb, effect) => removalButton(verb,
             `Change the permissions of ${name}?`, `${name} ${effect}: ${grantText({actions, repositories})}.`,
             ['POST', route, {[kind]: [{actions, repositories}]}]);
@@ -228,16 +227,29 @@ export const person = {
             robot && sectionWithActions('Keys', renewalButton(name),
                 h('div', {class: 'card'}, robot.keys.map(keyState))),
             sectionWithActions('Allowed',
-                addButton('Add a grant', 'Grant', [grantFields()], (fields) => change('grant', grantOf(fields))),
+                addButton('Add a grant', 'Grant', [grantFields()],
+                    (fields) => act('POST', route, {grant: [grantOf(fields)]})),
                 grants.length > 0 ? rights(grants, 'revoke', 'Revoke', 'loses this grant')
                     : nothingYet('No grants yet.')),
             sectionWithActions('Denied',
-                addButton('Add a deny rule', 'Deny', [grantFields()], (fields) => change('deny', grantOf(fields))),
+                addButton('Add a deny rule', 'Deny', [grantFields()], (fields) => addDenyRule(route, grantOf(fields))),
                 deny.length > 0 ? rights(deny, 'revoke_deny', 'Remove the rule', 'is no longer denied')
                     : nothingYet('No deny rules. A deny rule overrides every grant.'))
         ];
     }
 };
+
+/* Asks again if the rule has a warning. If the dry run fails, the real request shows why. */
+async function addDenyRule(route, rule) {
+    const action = () => act('POST', route, {deny: [rule]});
+    const lines = await call('POST', `dry-run/${route}`, {deny: [rule]}).then(warningLines, () => []);
+
+    if (lines.length === 0) {
+        return action();
+    }
+    confirmAction({title: 'Add this deny rule?', preview: () => lines, verb: 'Deny', isDestructive: true, action});
+    return true;
+}
 
 /* effect: the sentence that says what will happen. next: the address to go to afterward. */
 function removalButton(verb, title, effect, request, next = '') {

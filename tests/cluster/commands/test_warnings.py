@@ -62,6 +62,18 @@ CASES = {
         "this removes the deny rule pull:prod/** of bot, and so may give access",
         {"kind": "robot", "name": "bot", "person": "ann", "deny": ["pull:prod/**"]}, {"deny": []},
         "access revoke bot pull:prod/** --deny"),
+    "an upstream that is not allowed": Case(
+        "pulls from http://127.0.0.1:9 will fail: its address is not public",
+        {"kind": "remote", "name": "near", "upstream": "https://registry.invalid"}, {"upstream": "http://127.0.0.1:9"},
+        "remote update near --upstream http://127.0.0.1:9"),
+    "months of a remote": Case(
+        "unused: 6m means 6 minutes", {"kind": "remote", "name": "far", "upstream": "https://far.invalid",
+                                       "keep": {"unused": "30d"}}, {"keep": {"unused": "6m"}},
+        "remote update far --keep-unused 6m", is_linted=True),
+    "a database with a host": Case(
+        "database: it is read from this registry, not from the host ghcr.io",
+        {"kind": "scanner", "name": "eye", "tool": "trivy", "repositories": ["dev/**"], "database": "db/trivy:2"},
+        {"database": "ghcr.io/trivy:2"}, "scanner update eye --database ghcr.io/trivy:2", is_linted=True),
     "too few approvers": Case(
         "the gate people of stage prod can no longer pass", LEADS, {"members": ["ann"]},
         "group update leads --remove-member bob"),
@@ -111,13 +123,32 @@ def test_options_files_and_dry_runs_warn_alike(node, case):
     after = {**case.before, **case.after}
     ways = [["apply", "-f", node.dir / "settings.yaml"], *([shlex.split(case.options)] if case.options else [])]
     for way in ways:
-        for how in ("--dry-run", "--yes"):
+        for how in (["--dry-run"], ["--dry-run", "--quiet"], ["--yes"]):
             prepare(node, case)
             file_of(node, after)
-            printed = run(node, *way, how)
+            printed = run(node, *way, *how)
             assert count(case.warning, printed) == 1, (way, how, printed)
     assert count(case.warning, run(node, "config", "lint", "-f", file_of(node, after))) == case.is_linted
     apply(node, case.before)
+
+
+def test_released_spellings_and_side_effects_warn_too(node, tmp_path):
+    (tmp_path / "rule.json").write_text(json.dumps({"name": "z", "repositories": ["z/**"], "keep": {"within": "6m"}}))
+    run(node, "robot", "create", "turner", "--person", "ann")
+    for line in ("robot rotate turner --for 6m", f"retention put {tmp_path}/rule.json",
+                 f"scanner create lens --tool trivy --database db/trivy:2 --worker-file {tmp_path}/worker "
+                 "--person ann --for 6m"):
+        for how in (["--dry-run"], []):
+            assert count("6m means 6 minutes", run(node, *line.split(), *how)) == 1, (line, how)
+
+
+def test_a_change_names_the_promotions_that_it_blocks(node):
+    node.push_image(1, "dev/shop/web", "1.0", "one")
+    command.run(node, "promote", "dev/shop/web:1.0", "--to", "prod", node=1, code=2)
+    path = file_of(node, pipeline({"id": "scan", "type": "vulnerabilities", "max": {"critical": 0}}))
+    for how in ("--dry-run", "--yes"):
+        assert count("is awaiting_approval, and would be blocked", run(node, "apply", "-f", path, how)) == 1
+    apply(node, GOOD)
 
 
 @pytest.mark.long
@@ -131,6 +162,12 @@ def test_the_web_ui_warns_alike(node, open_browser):
         page.until("dialog td")
         assert count(case.warning, page.text("dialog")) == 1, page.text("dialog")
         page.press("dialog button", "Cancel")
+    page.go("#/person/bob", "main button", "Add a deny rule").click()
+    page.until("dialog form")
+    page.script("const {role, repositories} = document.forms.question.elements; role.value = 'approver';"
+                "repositories.value = 'prod/**'; document.forms.question.requestSubmit();")
+    page.until("dialog p", CASES["too few approvers"].warning)
+    page.press("dialog button", "Cancel")
     page.go("#/person/group:leads", "main button", "Remove leads").click()
     page.until("dialog p", CASES["too few approvers"].warning)
 
