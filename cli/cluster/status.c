@@ -244,12 +244,14 @@ static bool is_bad(const struct findings *found)
  * that takes seconds if a node is sick or does not answer. */
 static void print_sentence(const struct cli_client *client, const json_t *cluster)
 {
+    static const struct doctor_check frozen = {"/api/v1/read-only", frozen_find,
+                                               .is_filtered = true},
+                                     remotes = {"/api/v1/remotes?nodes=all", remotes_find};
     struct findings *found = memory_zero(sizeof *found);
 
     cluster_find(cluster, found);
-    if (!is_bad(found) && findings_ask(client, "/api/v1/read-only", frozen_find, found) &&
-        !is_bad(found)) {
-        findings_ask(client, "/api/v1/remotes?nodes=all", remotes_find, found);
+    if (!is_bad(found) && findings_ask(client, &frozen, found) && !is_bad(found)) {
+        findings_ask(client, &remotes, found);
     }
     if (!is_bad(found)) {
         status_tls_find(client, cluster, found);

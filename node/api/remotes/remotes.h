@@ -41,6 +41,7 @@ void wanted_get_for_peer(struct exchange *exchange);
 struct api_call;
 struct catalog_txn;
 struct remote_record;
+struct worker;
 
 /* --- change.c: the steps that change remotes -------------------------------------------------- */
 
