@@ -33,6 +33,8 @@ class Case:
 
 
 LEADS = {"kind": "group", "name": "leads", "members": ["ann", "bob"], "grants": ["approve:prod/**"]}
+KEY = "-----BEGIN PUBLIC KEY-----\n" \
+      "MCowBQYDK2VwAyEAVWsVBvySNIX9Ex9hPvngAhRx5qt2XJ6BmQ+IQIlrXfA=\n-----END PUBLIC KEY-----\n"
 GOOD = pipeline(approvals(users=["group:leads"], min=2))
 CASES = {
     "months": Case(
@@ -72,7 +74,8 @@ CASES = {
         "remote update far --keep-unused 6m", is_linted=True),
     "a database with a host": Case(
         "database: it is read from this registry, not from the host ghcr.io",
-        {"kind": "scanner", "name": "eye", "tool": "trivy", "repositories": ["dev/**"], "database": "db/trivy:2"},
+        {"kind": "scanner", "name": "eye", "tool": "trivy", "repositories": ["dev/**"], "database": "db/trivy:2",
+         "key": KEY},
         {"database": "ghcr.io/trivy:2"}, "scanner update eye --database ghcr.io/trivy:2", is_linted=True),
     "too few approvers": Case(
         "the gate people of stage prod can no longer pass", LEADS, {"members": ["ann"]},
@@ -143,9 +146,9 @@ def test_released_spellings_and_side_effects_warn_too(node, tmp_path):
 
 
 def test_a_change_names_the_promotions_that_it_blocks(node):
-    node.push_image(1, "dev/shop/web", "1.0", "one")
-    command.run(node, "promote", "dev/shop/web:1.0", "--to", "prod", node=1, code=2)
-    path = file_of(node, pipeline({"id": "scan", "type": "vulnerabilities", "max": {"critical": 0}}))
+    node.push_image(1, "dev/shop/web", "nightly", "one")
+    command.run(node, "promote", "dev/shop/web:nightly", "--to", "prod", node=1, code=3)
+    path = file_of(node, pipeline({"id": "semver", "type": "version"}))
     for how in ("--dry-run", "--yes"):
         assert count("is awaiting_approval, and would be blocked", run(node, "apply", "-f", path, how)) == 1
     apply(node, GOOD)
