@@ -1,15 +1,21 @@
 #include "node/api/lint.h"
 
+#include "base/address.h"
 #include "base/clock.h"
 #include "base/json.h"
 #include "base/nearest.h"
 #include "base/text/field_name.h"
 #include "node/api/forms/form.h"
 #include "node/api/forms/zone_rules.h"
-#include "node/api/remotes/remotes.h"
 #include "node/api/setting_patterns.h"
+#include "node/core/config.h"
+#include "node/core/peers/outbound.h"
+#include "node/core/peers/outbound_rules.h"
+#include "node/core/self.h"
+#include "node/core/worker.h"
 #include "node/http/dry_run.h"
 #include "node/http/exchange.h"
+#include "node/remotes/upstream/location.h"
 #include "promotion/gates/approvals.h"
 #include "promotion/gates/gate_kinds.h"
 #include "promotion/pipelines/pipeline_parse.h"
@@ -248,12 +254,37 @@ static void warn_of_host(const json_t *scanner, const char *key, json_t *warning
     }
 }
 
+/* The real check opens a transaction, and the caller has one open. */
+static bool is_never_own(void *data, const struct sockaddr *address)
+{
+    (void)data;
+    (void)address;
+    return false;
+}
+
+bool lint_upstream_is_barred(struct worker *worker, const char *upstream, struct reason *why)
+{
+    char host[LOCATION_HOST_MAX], with_port[LOCATION_HOST_MAX + 8];
+    struct sockaddr_storage address;
+    struct outbound_rules rules;
+
+    location_host(upstream, host);
+    snprintf(with_port, sizeof with_port, "%s:%d", host,
+             strncmp(upstream, "https:", 6) == 0 ? 443 : 80);
+    if (address_parse(host, &address, why) != OK && address_parse(with_port, &address, why) != OK) {
+        return false;
+    }
+    outbound_rules_remotes(worker->self->config, worker->catalog, &rules);
+    rules.is_own = is_never_own;
+    return outbound_judge(&rules, (const struct sockaddr *)&address, why) != OK;
+}
+
 static void warn_of_upstream(struct worker *worker, const json_t *remote, json_t *warnings)
 {
     const char *upstream = json_member_string(remote, "upstream");
     struct reason why;
 
-    if (upstream != NULL && remote_is_barred(worker, upstream, &why)) {
+    if (upstream != NULL && lint_upstream_is_barred(worker, upstream, &why)) {
         WARN(warnings, "warning: pulls from %s will fail: %s", upstream, why.text);
     }
 }

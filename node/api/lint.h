@@ -11,6 +11,7 @@
 
 struct exchange;
 struct pattern_scope;
+struct worker;
 
 /* Parses a pipeline, and appends sentences to warnings. ERROR_INVALID. */
 enum error lint_pipeline(const json_t *document, json_t *warnings, struct reason *why) MUST_USE;
@@ -19,6 +20,8 @@ enum error lint_pipeline(const json_t *document, json_t *warnings, struct reason
  * catalog can tell whether users and groups exist. */
 void lint_setting(const struct pattern_scope *scope, const char *kind, struct bytes name,
                   const json_t *setting, json_t *warnings);
+/* Would this node refuse to connect to the upstream? False if only a DNS lookup can tell. */
+bool lint_upstream_is_barred(struct worker *worker, const char *upstream, struct reason *why);
 /* In a dry run, adds those sentences to the answer, and those that depend on this node's settings.
  */
 void lint_for_dry_run(struct exchange *exchange, const struct pattern_scope *scope,

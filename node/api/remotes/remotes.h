@@ -41,7 +41,6 @@ void wanted_get_for_peer(struct exchange *exchange);
 struct api_call;
 struct catalog_txn;
 struct remote_record;
-struct worker;
 
 /* --- change.c: the steps that change remotes -------------------------------------------------- */
 
@@ -58,9 +57,6 @@ json_t *remotes_export(struct catalog_txn *txn);
 
 /* The remote in the call's path. ERROR_NOT_FOUND. */
 enum error remote_of_call(struct api_call *call, struct remote_record *out) MUST_USE;
-/* Would this node refuse to connect to the upstream? False if only a lookup of its name can tell.
- */
-bool remote_is_barred(struct worker *worker, const char *upstream, struct reason *why);
 enum error remote_show(struct api_call *call) MUST_USE;
 enum error remote_list_gone(struct api_call *call) MUST_USE;
 enum error remote_list_blocked(struct api_call *call) MUST_USE;

@@ -1,10 +1,10 @@
 
-#include "base/address.h"
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "node/access/access.h"
 #include "node/access/decision.h"
+#include "node/api/lint.h"
 #include "node/api/list_page.h"
 #include "node/api/operation.h"
 #include "node/api/remotes/health.h"
@@ -12,14 +12,11 @@
 #include "node/api/remotes/settings.h"
 #include "node/core/config.h"
 #include "node/core/log_time.h"
-#include "node/core/peers/outbound.h"
-#include "node/core/peers/outbound_rules.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/ask_members.h"
 #include "node/http/response.h"
-#include "node/remotes/upstream/location.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/cached/blocked.h"
 #include "store/catalog/cached/cached.h"
@@ -53,31 +50,6 @@ static bool is_public(struct worker *worker, struct catalog_txn *txn, struct byt
     return access_view_may(&view, ACTION_PULL, bytes_of_string(repository));
 }
 
-/* The real check opens a transaction, and the caller has one open. */
-static bool is_never_own(void *data, const struct sockaddr *address)
-{
-    (void)data;
-    (void)address;
-    return false;
-}
-
-bool remote_is_barred(struct worker *worker, const char *upstream, struct reason *why)
-{
-    char host[LOCATION_HOST_MAX], with_port[LOCATION_HOST_MAX + 8];
-    struct sockaddr_storage address;
-    struct outbound_rules rules;
-
-    location_host(upstream, host);
-    snprintf(with_port, sizeof with_port, "%s:%d", host,
-             strncmp(upstream, "https:", 6) == 0 ? 443 : 80);
-    if (address_parse(host, &address, why) != OK && address_parse(with_port, &address, why) != OK) {
-        return false;
-    }
-    outbound_rules_remotes(worker->self->config, worker->catalog, &rules);
-    rules.is_own = is_never_own;
-    return outbound_judge(&rules, (const struct sockaddr *)&address, why) != OK;
-}
-
 static json_t *state_json(struct worker *worker, struct catalog_txn *txn,
                           const struct remote_record *remote, const json_t *health)
 {
@@ -108,7 +80,7 @@ static json_t *remote_json(struct worker *worker, struct catalog_txn *txn,
     const char *upstream = json_member_string(object, "upstream");
     struct reason why;
 
-    if (upstream != NULL && remote_is_barred(worker, upstream, &why)) {
+    if (upstream != NULL && lint_upstream_is_barred(worker, upstream, &why)) {
         json_object_set_new(state, "barred", json_string(why.text));
     }
     json_object_set_new(object, "state", state);
