@@ -109,6 +109,8 @@ def test_a_pipe_gets_the_sentences_of_a_terminal(cluster, new_shop):
     shop = new_shop(gates=[{"id": "e2e", "type": "status", "contexts": [{"name": "e2e", "reporter": cluster.admin[0]}]},
                            {"id": "4eyes", "type": "approvals", "rules": [{"min": 1}]}])
     shop.push("web", "1.0")
+    cluster.wait_copies()  # A sentence counts them.
+    cluster.wait_same_state()
     promote = ("promote", f"{shop.dev}/web:1.0", "--tag", "1.0", "--tag", "stable")
     asked = shop(*promote, "-q", code=3).stdout.strip()
     hold = shop("stage", "freeze", shop.prod, "--reason", "audit", "-q").stdout.strip()
