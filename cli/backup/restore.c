@@ -175,6 +175,7 @@ static enum error put_item(void *data, const struct content_item *item, int fd,
     }
     CHECK(uv_loop_init(&loop) == 0);
     upload = upload_create(restoring->cluster.blobs);
+    upload_expect(upload, item->digest.algorithm);
     error = put_file(upload, &loop, &item->digest, fd, progress, why);
     upload_discard(upload, NULL);
     CHECK(uv_loop_close(&loop) == 0);
