@@ -167,11 +167,10 @@ static void print_notes(const json_t *rows)
     }
 }
 
-/* Without scanners, that an image is not scanned is no news. */
-static bool is_hidden(const json_t *vulnerabilities)
+/* Without scanners, missing scans and lists of packages are expected. */
+static bool lacks_scanners(const json_t *vulnerabilities)
 {
-    return json_is_false(json_object_get(vulnerabilities, "has_scanners")) &&
-           json_is_true(json_object_get(vulnerabilities, "is_unscanned"));
+    return json_is_false(json_object_get(vulnerabilities, "has_scanners"));
 }
 
 static void print_reasons(const json_t *rows)
@@ -183,8 +182,10 @@ static void print_reasons(const json_t *rows)
     {
         const json_t *vulnerabilities = json_object_get(row, "vulnerabilities");
         const char *reason = cli_text(vulnerabilities, "unknown");
+        bool is_expected = lacks_scanners(vulnerabilities) &&
+                           json_is_true(json_object_get(vulnerabilities, "is_unscanned"));
 
-        if (reason[0] != '\0' && !is_hidden(vulnerabilities) && ++n <= REASONS_SHOWN) {
+        if (reason[0] != '\0' && !is_expected && ++n <= REASONS_SHOWN) {
             cli_line("vulnerabilities are unknown for %s: %s", cli_text(row, "name"), reason);
         }
     }
@@ -329,7 +330,7 @@ void cli_services_print(const json_t *document)
     print_reasons(rows);
     if (json_object_get(first, "packages") != NULL) {
         print_findings(json_object_get(first, "vulnerabilities"));
-        print_packages(is_hidden(json_object_get(first, "vulnerabilities"))
+        print_packages(lacks_scanners(json_object_get(first, "vulnerabilities"))
                            ? NULL
                            : json_object_get(first, "packages"));
     }
