@@ -229,9 +229,14 @@ static int make(const struct cli_args *args, const struct cli_change *change, co
     return code;
 }
 
+bool cli_needs_dry_run(const struct cli_args *args)
+{
+    return args->spelling == CLI_NEW || args->is_dry_run;
+}
+
 int cli_change(const struct cli_args *args, const struct cli_change *change)
 {
-    bool is_tried = args->spelling == CLI_NEW || args->is_dry_run;
+    bool is_tried = cli_needs_dry_run(args);
     json_t *trial = NULL;
     int code = is_tried ? try_call(args->client, &change->call, change->is_stale, &trial) : CLI_OK;
     json_t *found = is_tried ? json_copy(json_object_get(trial, "warnings"))

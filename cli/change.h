@@ -46,6 +46,8 @@ int cli_change(const struct cli_args *args, const struct cli_change *change) MUS
 
 /* For changes with a preview of their own, or with several requests. */
 
+/* Whether the change begins with cli_dry_run(). If not, it begins with cli_preview_warnings(). */
+bool cli_needs_dry_run(const struct cli_args *args);
 /* Will cli_confirm() ask? Only a new spelling does, at a terminal, without --yes or --dry-run. The
  * caller then first shows on stderr what would be lost. */
 bool cli_asks(const struct cli_args *args);

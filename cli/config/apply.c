@@ -267,7 +267,7 @@ static int try_plan(struct applying *applying, bool *destroys)
     json_t *trial;
     int code;
 
-    if (args->spelling != CLI_NEW && !args->is_dry_run) { /* It works without dry runs too. */
+    if (!cli_needs_dry_run(args)) {
         const struct cli_call call = call_of(applying, PATH);
 
         trial = cli_preview_warnings(args->client, &call);
