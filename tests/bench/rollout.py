@@ -41,7 +41,7 @@ class Rollout:
         self.trust = ssl.create_default_context(cafile=self.tls[0])
         self.blobs, self.manifest = distribution.image_of([docker_push.fresh(size) for size in LAYERS])
         self.scale = 0.01 if options.quick else 1
-        self.failures = collections.defaultdict(collections.Counter)  # By the server's name, and then by the error.
+        self.failures = collections.defaultdict(collections.Counter)  # By server, then by case and error.
 
     def call(self, server, method, path, body=None, address=None):
         headers = {"Authorization": "Basic " + base64.b64encode(":".join(server.login).encode()).decode(),
@@ -80,7 +80,7 @@ class Rollout:
                 self.push(server)
             yield cluster, server
 
-    def pull(self, server, machines=MACHINES, within_seconds=0, through=None, repository=REPOSITORY,
+    def pull(self, case, server, machines=MACHINES, within_seconds=0, through=None, repository=REPOSITORY,
              meanwhile=lambda: None):
         """Returns the seconds until the last pull has ended."""
         command = [self.client, "-image", f"{proxy_recipes.HOST}/{repository}:1",
@@ -92,7 +92,7 @@ class Rollout:
             meanwhile()
             result = json.load(client.stdout)
         server.settle()
-        self.failures[server.name].update(result["failures"])
+        self.failures[server.name].update({f"{case}: {error}": count for error, count in result["failures"].items()})
         return result["seconds"]
 
 
@@ -111,19 +111,19 @@ def rows_of_three_nodes(options, answer, rollout, cluster, server):
         server.pids[2] = cluster.pid(3)
     with peers.registry("zot", tls=rollout.tls) as zot:
         rollout.push(zot)
-        found = beside.by_turns(options, {one.name: (lambda _, one=one: rollout.pull(one), one)
+        found = beside.by_turns(options, {one.name: (lambda _, one=one: rollout.pull("directly", one), one)
                                           for one in (server, zot)})
     assert not rollout.failures[server.name], rollout.failures  # A failed pull may be a quick one.
     answer.compared(f"{MACHINES:,} machines pull an image at once", found, server.name, zot.name, 2)
     before = term()
-    rollout.pull(server, 5000, 60)
+    rollout.pull("within a minute", server, 5000, 60)
     elections, peak = term() - before, max(map(caisson.peak_memory, server.pids)) >> 20
     answer.alone("5,000 machines within a minute", f"{elections} elections, {peak} MiB",
                  report.verdict(f"0 and {MEMORY_MIB} MiB", elections == 0 and peak <= MEMORY_MIB))
     with balancer.haproxy(None, 0, rollout.tls, hosts_of(server), True) as proxy:
-        rollout.pull(server, through=proxy)
-        rollout.pull(server, through=proxy, meanwhile=restart)
-    rollout.pull(server, meanwhile=restart)
+        rollout.pull("behind HAProxy", server, through=proxy)
+        rollout.pull("behind HAProxy, with a restart", server, through=proxy, meanwhile=restart)
+    rollout.pull("with a restart", server, meanwhile=restart)
 
 
 def cpu_ratio(rollout, cluster, server):
@@ -151,7 +151,7 @@ def ask_rollout(options, answer, enter):
     with rollout.nodes(3) as (cluster, server):
         rows_of_three_nodes(options, answer, rollout, cluster, server)
     with rollout.nodes(5) as (cluster, server):
-        rollout.pull(server)
+        rollout.pull("with five nodes", server)
         ratio = statistics.median(cpu_ratio(rollout, cluster, server) for _ in range(3))
     answer.alone("CPU for pulls at a node without the layer", f"{ratio:.2f} times",
                  report.verdict(f"{CPU_RATIO} times", ratio <= CPU_RATIO), "a node with it")
@@ -159,11 +159,11 @@ def ask_rollout(options, answer, enter):
         beside.push_all(hub, rollout.blobs)
         distribution.Pusher(hub.address[1]).manifest("1", rollout.manifest)
         with rollout.nodes(3, f"http://{hosts_of(hub)[0]}") as (_, server):
-            rollout.pull(server, repository=f"hub/{REPOSITORY}")
+            rollout.pull("from a cold cache", server, repository=f"hub/{REPOSITORY}")
     failures = rollout.failures[server.name]
     answer.alone("failed pulls in all rollouts", str(failures.total()), report.verdict(0, not failures))
     for text, count in failures.most_common(5):
-        answer.say(f"{count} times: {text}")
+        answer.say(f"{count} times {text}")
 
 
 def bench_silence(options, say):
