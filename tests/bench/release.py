@@ -31,7 +31,7 @@ SERVICES, PULLERS = 20, 50
 # Deployed machines usually have the base layers, but crane has no such cache. A small base keeps their share low.
 BASE_BYTES, TOP_BYTES = 1_000_000, 2_500_000
 SLOW_SYNC_US = 2000
-AIMS, AIMS_BEHIND_HAPROXY = (2, 1.1, None), (1.7, 1, 1)  # For the release, its pushes and its pulls.
+AIMS = {"": (2, 1.1, None), balancer.BEHIND: (1.7, 1, 1)}  # By setup: for the release, its pushes and its pulls.
 EXIT_BLOCKED = 2
 OURS = "Caisson"
 PUSH, PROMOTE, PULL, PULL_AT_ONE = "push", "promote", "pull", "pull at one node"
@@ -202,7 +202,7 @@ def add_row(answer, work, ours, peer, theirs, link_seconds, aim=None):
 def add_rows(answer, release, costs, byte_seconds, suffix):
     (_, ours), (peer, theirs) = costs.items()
     nodes = len(release_site.NODES)
-    whole_aim, push_aim, pull_aim = AIMS_BEHIND_HAPROXY if suffix == balancer.BEHIND else AIMS
+    whole_aim, push_aim, pull_aim = AIMS.get(suffix, (None, None, None))
     # Each pushed byte must arrive at two nodes before the response.
     links = {PUSH: 2 * release.n_services * TOP_BYTES / release.shrink * byte_seconds / nodes, PROMOTE: 0,
              PULL: release.n_pullers * (BASE_BYTES + TOP_BYTES) / release.shrink * byte_seconds / nodes}
