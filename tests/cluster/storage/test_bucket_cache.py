@@ -168,22 +168,26 @@ def test_a_copy_is_evicted_only_for_an_object_that_can_be_read(bucket, fresh_clu
 
 
 def test_an_object_is_read_whole_only_for_its_first_eviction(bucket, fresh_cluster):
-    cluster = fresh_cluster(nodes=1, extra=bucket.node_keys + "bucket_cache: 1\n")
+    cluster = fresh_cluster(nodes=1, extra=bucket.node_keys + "bucket_cache: 5MiB\n")
     bucket.give_to(cluster, store="bucket")
-    data = content("whole", 3 * MIB + 5)
+    data = content("whole", MIB + 5)
     digits = hashlib.sha512(data).hexdigest()
     ranges = []
 
     def note_range(request):
         if request.method == "GET" and digits in request.key:
             ranges.append(request.headers["Range"])
+
+    def read_for_eviction(seed):
+        caisson.wait_until(lambda: state(cluster)["cache_bytes"] == len(data), 30, "it is in the cache")
+        ranges.clear()
+        wait_cold(cluster, f"sha512:{digits}", cluster.push_blob(1, "app", content(seed, 6 * MIB)))
+        return ranges
     bucket.proxy.rule = note_range
     caisson.expect(cluster.call(1, f"/v2/app/blobs/uploads/?digest=sha512:{digits}", "POST", data), 201)
-    wait_cold(cluster, f"sha512:{digits}")
-    assert ranges == [f"bytes=0-{len(data) - 1}"]
+    assert read_for_eviction("first") == [f"bytes=0-{len(data) - 1}"]
     assert cluster.call(1, f"/v2/app/blobs/sha512:{digits}").body == data
-    caisson.wait_until(lambda: len(ranges) >= 3, 30, "it is evicted again")
-    assert ranges[2:] == [f"bytes={len(data) - MIB}-{len(data) - 1}"]
+    assert read_for_eviction("second") == [f"bytes={len(data) - MIB}-{len(data) - 1}"]
 
 
 def test_a_node_is_not_removed_for_an_object_that_is_gone(bucket, fresh_cluster):
