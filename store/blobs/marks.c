@@ -42,6 +42,12 @@ static uint64_t mark_of(const struct stat *info)
     return (uint64_t)info->st_mtim.tv_sec * 1000 + (uint64_t)info->st_mtim.tv_nsec / 1000000;
 }
 
+/* A copy of the data directory, for example by tar, may have cut off the fraction of the second. */
+static uint64_t latest_mark_of(const struct stat *info)
+{
+    return mark_of(info) + (info->st_mtim.tv_nsec == 0 ? 999 : 0);
+}
+
 /* The coarsest unit of all common file systems (FAT's), and a multiple of the others. */
 #define COARSE_UNIT_MS 2000u
 
@@ -71,7 +77,7 @@ enum error marks_probe(struct blob_store *store, struct reason *why)
 
 /* The mark, rounded up to a time that the file system can store: rounded down, it could precede an
  * earlier drop. Because of that, a drop right after the push may leave the file for the walk over
- * the disk. */
+ * the disk. The half millisecond tells latest_mark_of() that the mark is exact. */
 static void mark_times(const struct blob_store *store, struct timespec times[2])
 {
     uint64_t unit_ms = store->mark_unit_ms;
@@ -79,7 +85,7 @@ static void mark_times(const struct blob_store *store, struct timespec times[2])
 
     times[0] = (struct timespec){.tv_nsec = UTIME_OMIT};
     times[1] = (struct timespec){.tv_sec = (time_t)(mark_ms / 1000),
-                                 .tv_nsec = (long)(mark_ms % 1000) * 1000000};
+                                 .tv_nsec = (long)(mark_ms % 1000) * 1000000 + 500000};
 }
 
 enum error staging_mark(const struct blob_store *store, int fd, struct reason *why)
@@ -186,7 +192,7 @@ enum error blob_collect(struct blob_store *store, const struct digest *digest, u
         error = errno == ENOENT
                     ? fail(why, ERROR_NOT_FOUND, "blob %s is not on this node", path + 3)
                     : fail_errno(why, errno, "stat blob %s", path + 3);
-    } else if (mark_of(&info) >= before_ms) {
+    } else if (latest_mark_of(&info) >= before_ms) {
         error = fail(why, ERROR_EXISTS, "blob %s was pushed again", path + 3);
     } else if (renameat(directory, path, store->trash, name) != 0) {
         error = fail_errno(why, errno, "move blob %s to trash/", path + 3);

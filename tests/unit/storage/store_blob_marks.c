@@ -16,6 +16,7 @@
 #include "store/blobs/scan.h"
 #include "tests/lib/directory.h"
 
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -125,6 +126,22 @@ static void test_marks__coarse_times_do_not_lose_a_later_push(void **state)
     assert_int_equal(drop(fixture, 5200), ERROR_EXISTS);
     assert_int_equal(drop(fixture, 6000), ERROR_EXISTS);
     assert_int_equal(drop(fixture, 6001), OK);
+}
+
+/* The start after the copy repeats a drop that came just before the last push. */
+static void test_marks__survive_a_copy_that_keeps_only_whole_seconds(void **state)
+{
+    const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, {.tv_sec = 5}};
+    struct fixture *fixture = *state;
+    char path[BLOB_PATH_MAX];
+
+    blob_store_set_log_time(fixture->store, 5999);
+    save(fixture);
+    blob_path(&fixture->digest, path);
+    assert_int_equal(utimensat(blob_directory(fixture->store, &fixture->digest), path, times, 0),
+                     0);
+    assert_int_equal(drop(fixture, 5999), ERROR_EXISTS);
+    assert_int_equal(drop(fixture, 6000), OK);
 }
 
 /* The log's time may be an old one: the file is new all the same. */
@@ -263,6 +280,7 @@ int main(void)
         MARKS_TEST(test_marks__a_claim_keeps_the_file),
         MARKS_TEST(test_marks__survive_a_restart),
         MARKS_TEST(test_marks__coarse_times_do_not_lose_a_later_push),
+        MARKS_TEST(test_marks__survive_a_copy_that_keeps_only_whole_seconds),
         MARKS_TEST(test_marks__a_new_file_shows_behind_an_old_mark),
         MARKS_TEST(test_marks__the_walk_finds_each_file_once),
         MARKS_TEST(test_marks__quarantine_is_emptied_by_age_and_of_what_is_spare),
