@@ -308,9 +308,9 @@ def check_rows(answer, percents):
 
 # --- the result -----------------------------------------------------------------------------------
 
-KINDS = {"longest turn of an event loop": lambda one: one.loop.ms,
-         "longest turn of the control thread": lambda one: one.control.ms,
-         "p99 of pulls": lambda one: one.ratio}
+TURNS = {"longest turn of an event loop": lambda one: one.loop.ms,
+         "longest turn of the control thread": lambda one: one.control.ms}
+KINDS = {**TURNS, "p99 of pulls": lambda one: one.ratio}
 COLUMNS = ["call", "answers", "median ms", "loop ms", "its CPU ms", "its cause", "control ms", "its CPU ms",
            "its cause", "pulls", "p99 ms", "beside idle", "MiB"]
 
@@ -359,7 +359,7 @@ def print_rest(say, repeated, problems):
 
 def turn_rows(answer, records, repeated, has_turns):
     """The longest turn. The rounds show whether it happens each time."""
-    for title, key in KINDS.items():
+    for title, key in TURNS.items():
         top = max(records, key=key)
         if not has_turns:
             answer.alone(title, "not measured")
