@@ -111,13 +111,13 @@ static enum error read_time(struct api_call *call, const char *key, uint64_t now
 static enum error position_begin(struct api_call *call, struct bytes pipeline,
                                  const struct stage *stage, json_t **out)
 {
-    uint64_t newest = promotion_stage_revision(call->txn, pipeline, call->name);
-    uint64_t newest_ms = stamp_time(call->txn, committed_ms(call, pipeline, newest));
+    uint64_t newest_ms = stamp_time(call->txn, catalog_last_stamp(call->txn));
     uint64_t now_ms = agreed_time_ms(call->worker), since_ms = 0, until_ms;
     json_int_t first, last;
     struct bytes given;
     enum error error;
 
+    /* Stamps can be ahead of the clock, and the report must cover all that has happened. */
     until_ms = now_ms = now_ms > newest_ms ? now_ms : newest_ms + 1;
     error = read_time(call, "since", now_ms, &since_ms);
     if (error == OK && exchange_query(call->exchange, "until", 0, &given)) {

@@ -101,3 +101,21 @@ def test_a_cluster_recovers_from_a_wrong_time(nodes, tmp_path, days_at_start):
     cluster.wait_voters()
     release(cluster, name, "1.3.0")
     command.run(cluster, "status")
+
+
+def test_a_report_has_all_that_happened_before_it(nodes, tmp_path):
+    """After a step back of less than a minute, the newest stamps are in the future. A busy cluster has such stamps,
+    too, but only for milliseconds."""
+    path = tmp_path / "clock"
+    path.write_text("+50\n")
+    cluster = nodes(environment=clocks.clock(path))
+    name = pipelines.put_pipeline(cluster, pipelines.two_stages(pipelines.new_name()))
+    release(cluster, name, "1.0.0")
+    clocks.set_days(path, 0)
+    wait_until(lambda: all((cluster_time(cluster, node) or datetime.datetime.max) <= utc_now()
+                           for node in cluster.all()), 20, "the step back at every node")
+    pipelines.put_pipeline(cluster, pipelines.two_stages(name, write="open"))
+
+    said = command.run(cluster, "stage", "report", "test", "--pipeline", name, "--since", "1d", code=2)
+    for text in ("1 release", "2 changes in this period", "accepted images without a promotion"):
+        assert text in said
