@@ -11,7 +11,8 @@ ROUTE = "PUT /v2/{name}/manifests/{reference}"
 def test_a_long_turn_names_its_route(fresh_cluster):
     cluster = fresh_cluster(nodes=1, extra="log_level: debug\n")
     # A manifest is parsed after its body has arrived in many turns, so the route must be remembered until then.
-    manifest = json.loads(cluster.image("stall")[2]) | {"annotations": {f"a{i}": "" for i in range(200_000)}}
+    # This one stays below the limit of JSON values: a refusal before parsing is too quick for a long turn.
+    manifest = json.loads(cluster.image("stall")[2]) | {"annotations": {f"a{i}": "" for i in range(40_000)}}
     line = rf"long turn: loop=(worker-\d+) ms=([\d.]+) cpu_ms=([\d.]+) cause={re.escape(ROUTE)}"
 
     def is_named():
