@@ -290,9 +290,7 @@ static int find_cluster(struct drill_command *drill, struct reason *why)
     if (code == CLI_OK && !drill->is_dry_run &&
         json_is_true(json_object_get(json_object_get(reply.body, "can_lose_a_node"), "yes")) &&
         drill_check_addresses(&drill->setup, why) != OK) {
-        code = cli_fail(CLI_FAILED,
-                        "%s. Check NO_PROXY, or run the drill on a machine that reaches all nodes",
-                        why->text);
+        code = cli_fail(CLI_FAILED, "%s", why->text);
     }
     cli_reply_release(&reply);
     return code;

@@ -19,6 +19,7 @@
 
 #define POLL_MS    50
 #define REQUEST_MS 1000
+#define NOTICE_MS  5000 /* Nodes close a link after three seconds of silence. */
 
 struct wait {
     /* Tests one node's view of the cluster. If it returns false, it has written what. */
@@ -136,7 +137,13 @@ enum error drill_check_addresses(const struct drill_setup *setup, struct reason 
             status = drill_http_call(&http, &call);
         }
         if (status != 200 && !member_tls_is_refused(http.blocking)) {
-            error = fail(why, ERROR_IO, "this machine cannot connect to %s at %s: %s",
+            /* If the node has only just failed, the others are about to lose it, too. */
+            error = drill_wait_unreachable(setup, DRILL_NODE(call.node), NOTICE_MS, why);
+        }
+        if (error == ERROR_IO) {
+            error = fail(why, ERROR_IO,
+                         "this machine cannot connect to %s at %s: %s. Check NO_PROXY, or run the "
+                         "drill on a machine that reaches all nodes",
                          setup->nodes[call.node].name, setup->nodes[call.node].url,
                          last_error(&http));
         }

@@ -13,7 +13,8 @@ struct drill_setup;
 
 #define DRILL_HEALTH_SIZE 400
 
-/* Returns ERROR_IO within seconds if this machine cannot connect to a node of the active site. */
+/* Returns ERROR_IO within seconds if this machine cannot connect to a node of the active site,
+ * unless the other nodes lose it, too. */
 enum error drill_check_addresses(const struct drill_setup *setup, struct reason *why) MUST_USE;
 
 /* Wait until every node of the active site has a quorum, all of them reach each other, and those

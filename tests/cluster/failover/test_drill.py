@@ -466,18 +466,21 @@ def test_a_temporary_cluster_reserves_its_ports(binary, tmp_path):
     assert [f"@caisson-ports-{block}0" in sockets for block in blocks] == [True] * 3
 
 
-def test_a_drill_says_what_it_waits_for(binary, login, cluster):
-    cluster.kill(3)
+@pytest.mark.parametrize("fault, repair", [("kill", "restart"), ("pause", "resume")])
+def test_a_drill_says_what_it_waits_for(binary, login, cluster, fault, repair):
+    """It starts before the cluster has noticed the fault, and must not blame the network of this machine."""
+    caisson.wait_until(lambda: cluster.status(1)["can_lose_a_node"]["yes"], 30, "the cluster is healthy")
+    victim = 2 if cluster.leader() == 3 else 3
+    cluster.script(fault, str(victim))
     try:
-        cluster.wait_ready([1, 2])
         with subprocess.Popen([binary, "drill", "run", "--no-record", *login], stderr=subprocess.PIPE,
                               text=True) as drill:
             said = drill.stderr.readline() + drill.stderr.readline()
             drill.terminate()
     finally:
-        cluster.start()
+        cluster.script(repair, str(victim))
         cluster.wait_ready()
-    assert "wait up to 30 s for the cluster to be healthy: " in said and "node-" in said
+    assert "wait up to 30 s for the cluster to be healthy: " in said and f"node-{victim}" in said, said
 
 
 def gated(cluster):
