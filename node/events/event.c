@@ -430,7 +430,7 @@ static void describe_promotion(struct catalog_txn *txn, struct bytes id, json_t 
     json_object_del(details, "deleted_tags");
     json_decref(plan);
     if (is_known) {
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
 }
 
@@ -523,7 +523,7 @@ static bool may_concern(struct catalog_txn *txn, const struct event_filter *filt
             is_wanted = wants_repository(filter, promotion.items[i].source) ||
                         wants_repository(filter, promotion.items[i].target);
         }
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
     return is_wanted;
 }

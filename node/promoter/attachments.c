@@ -265,7 +265,7 @@ void attachments_consider(struct attachments *attachments, const char *id)
                      BYTES_ARG(ours.media_type));
             copy_merge(attachments, &merge);
         }
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
     catalog_read_end(&txn);
     if (is_found) {

@@ -340,7 +340,7 @@ static bool commit_next(struct promoter *promoter)
         if (promotion_load(&txn, id, &promotion) == OK) {
             has_command =
                 consider(promoter, &txn, &promotion, periodic_command(&promoter->propose));
-            promotion_release(&promotion);
+            promotion_destroy(&promotion);
         }
         catalog_read_end(&txn);
     }
@@ -413,7 +413,7 @@ static void find_wanted(struct promoter *promoter, const char *id, struct eviden
     if (promotion_load(&txn, bytes_of_string(id), &promotion) == OK) {
         evaluate_stored(&txn, &promotion, agreed_time_ms(promoter->worker), &evaluation);
         evidence_wanted_find(&txn, &promotion, &evaluation, agreed_time_ms(promoter->worker), out);
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
     catalog_read_end(&txn);
 }

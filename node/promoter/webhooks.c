@@ -433,7 +433,7 @@ void webhooks_consider(struct webhooks *webhooks, const char *id)
             }
             pipeline_release(pipeline);
         }
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
     catalog_read_end(&txn);
 }

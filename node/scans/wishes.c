@@ -77,7 +77,7 @@ void scan_wishes_step(struct scan_wishes *wishes, struct catalog_txn *txn, uint6
         scan_wanted_of(txn, &promotion, now_ms, wanted_cb, &reading);
         wishes->n_read++;
         n_images += promotion.n_items;
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
         if (n_images >= WISHES_STEP_IMAGES) {
             snprintf(wishes->last, sizeof wishes->last, BYTES_FMT, BYTES_ARG(id));
             return;

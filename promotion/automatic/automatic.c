@@ -172,7 +172,7 @@ static bool is_rolled_back(struct catalog_txn *txn, struct bytes repository, str
         interval.from_promotion.size > 0 &&
         promotion_load(txn, interval.from_promotion, &promotion) == OK) {
         is_rollback = promotion_is(&promotion, KIND_ROLLBACK);
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
     return is_rollback;
 }
@@ -195,7 +195,7 @@ static bool is_under_way(const struct taking *taking, struct bytes repository,
                         digest_equal(&promotion.items[i].root, root) &&
                         (tag.size == 0 || item_tag(&promotion.items[i], tag) != NULL);
         }
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
         if (is_found) {
             return true;
         }
@@ -401,7 +401,7 @@ static struct bytes find_requester(struct taking *taking)
     }
     size = actor.size < ACTOR_MAX ? actor.size : ACTOR_MAX;
     memcpy(taking->requester, actor.data, size);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return bytes_of(taking->requester, size);
 }
 
@@ -485,7 +485,7 @@ void apply_promotion_automatic(const struct command_context *context, struct unp
         bytes_find(taking.id, 0) >= 0 || !pipeline_name_is_valid(taking.stage_name)) {
         (void)outcome_fail(outcome, ERROR_INVALID, "promotion.automatic: malformed command");
     } else if (promotion_load(context->txn, taking.id, &existing) == OK) {
-        promotion_release(&existing);
+        promotion_destroy(&existing);
         (void)outcome_fail(outcome, ERROR_EXISTS, "this promotion id is already in use");
     } else {
         take_change(&taking, outcome);

@@ -237,7 +237,7 @@ static enum error plan(struct import *import, struct reason *why)
 static void import_release(struct import *import)
 {
     vote_release(&import->vote);
-    promotion_release(&import->record);
+    promotion_destroy(&import->record);
     free(import->tags);
     pipeline_release(import->pipeline);
 }
@@ -365,7 +365,7 @@ void import_apply(const struct command_context *context, struct bytes body,
         return;
     }
     if (promotion_load(context->txn, import.id, &existing) == OK) {
-        promotion_release(&existing);
+        promotion_destroy(&existing);
         (void)outcome_fail(outcome, ERROR_EXISTS, "this promotion id is already in use");
         return;
     }

@@ -151,7 +151,7 @@ static void cancel_promotions(const struct command_context *context, struct byte
         if (bytes_equal(promotion.pipeline, name)) {
             apply_cancel(context, &promotion, BYTES_LITERAL(CANCELLED_BECAUSE));
         }
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
     buffer_release(&ids);
 }

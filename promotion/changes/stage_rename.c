@@ -227,7 +227,7 @@ static void move_open_promotions(const struct succession *succession)
         CHECK(promotion_load(succession->txn, id, &promotion) == OK);
         promotion.to = new_name_of(succession, promotion.to);
         promotion_save(succession->txn, &promotion);
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
     buffer_release(&ids);
 }

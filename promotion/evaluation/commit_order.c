@@ -167,7 +167,7 @@ static size_t load_rivals(const struct order *order, const struct promotion *pro
             *out = memory_resize(*out, (n + 1) * sizeof **out);
             (*out)[n++] = other;
         } else {
-            promotion_release(&other);
+            promotion_destroy(&other);
         }
     }
     buffer_release(&ids);
@@ -205,11 +205,11 @@ static bool find_predecessor(const struct order *order, const struct promotion *
         rivals[best] = rivals[--n];
         is_found = can_commit(order, out);
         if (!is_found) {
-            promotion_release(out);
+            promotion_destroy(out);
         }
     }
     while (n > 0) {
-        promotion_release(&rivals[--n]);
+        promotion_destroy(&rivals[--n]);
     }
     free(rivals);
     return is_found;
@@ -253,13 +253,13 @@ bool commit_order_find_first(struct catalog_txn *txn, const struct stage *stage,
         } else if (!find_predecessor(&order, n == 1 ? promotion : &last, &next)) {
             first = n - 1;
         } else {
-            promotion_release(&last);
+            promotion_destroy(&last);
             last = next;
             snprintf(chain[n++], sizeof chain[0], BYTES_FMT, BYTES_ARG(last.id));
             first = break_circle(chain, n);
         }
     }
-    promotion_release(&last);
+    promotion_destroy(&last);
     memcpy(out, chain[first], sizeof chain[0]);
     return !bytes_equal_string(promotion->id, out);
 }

@@ -60,7 +60,7 @@ static void write_decision(struct catalog_txn *txn, const char *id, struct buffe
         buffer_print(out, " in revision %" PRIu64, earlier.stage_revision);
         write_reason(out, earlier.requester, earlier.reason);
     }
-    promotion_release(&earlier);
+    promotion_destroy(&earlier);
 }
 
 static void write_finding(struct catalog_txn *txn, const struct finding *finding,

@@ -335,6 +335,6 @@ void apply_attachment_merge(const struct command_context *context, struct unpack
     }
     if (apply_load_open(context, id, &promotion, outcome)) {
         merge(&merging, &promotion, outcome);
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
 }

@@ -332,6 +332,6 @@ void apply_webhook_answer(const struct command_context *context, struct unpacker
     answering.answer.state = (enum webhook_answer_state)state;
     if (apply_load_open(context, id, &promotion, outcome)) {
         answer_open(&answering);
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
 }

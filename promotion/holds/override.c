@@ -417,6 +417,6 @@ void apply_promotion_override(const struct command_context *context, struct unpa
                            "upgrade them first");
     } else if (apply_load_plan(context, id, &override->plan_hash, &promotion, outcome)) {
         give(context, &promotion, &request, outcome);
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
 }

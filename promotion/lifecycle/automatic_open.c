@@ -187,7 +187,7 @@ static void find_open(const struct arrival *arrival, char out[PROMOTION_ID_SIZE 
         } else if (promotion_is(&other, KIND_AUTOMATIC) && may_join(arrival, &other)) {
             snprintf(out, PROMOTION_ID_SIZE + 1, BYTES_FMT, BYTES_ARG(id));
         }
-        promotion_release(&other);
+        promotion_destroy(&other);
     }
 }
 
@@ -237,7 +237,7 @@ static bool join(const struct arrival *arrival)
         replan_save(context, arrival->pipeline, &promotion, "TAG_ADDED",
                     "an image of this promotion got another tag");
     }
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return is_joined;
 }
 
@@ -255,7 +255,7 @@ static enum error open_new(const struct arrival *arrival, const struct promotion
     promotion.key = opening->key;
     promotion.requester = opening->requester;
     error = apply_open(arrival->context, arrival->pipeline, request, &promotion, why);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     snprintf(opening->result, sizeof opening->result, BYTES_FMT,
              BYTES_ARG(error == OK ? opening->id : BYTES_LITERAL("")));
     return error;

@@ -116,5 +116,5 @@ void apply_promotion_await(const struct command_context *context, struct unpacke
     } else {
         (void)outcome_fail(outcome, ERROR_CONFLICT, "the approvers were already notified");
     }
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
 }

@@ -234,7 +234,7 @@ static void refuse_by_gate(const struct command_context *context, struct bytes i
 
     if (apply_load_open(context, id, &promotion, outcome)) {
         refuse(context, &promotion, evaluation, "promotion.refused", ERROR_GATE, outcome);
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
 }
 
@@ -351,5 +351,5 @@ void apply_promotion_commit(const struct command_context *context, struct unpack
     } else {
         commit_open(context, &promotion, n == 2 ? &checked : NULL, outcome);
     }
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
 }

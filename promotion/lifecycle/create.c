@@ -359,7 +359,7 @@ static enum error create_one(const struct command_context *context, const struct
     } else if (creation->stages.n > 1) {
         error = linked_size_check(&promotion, creation->stages.n, why);
     }
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     free(part.expects);
     return error;
 }
@@ -382,7 +382,7 @@ static void link_open(struct catalog_txn *txn, const struct created *created)
         CHECK(promotion_load(txn, linked_id(open, i), &promotion) == OK);
         promotion.linked = linked_count(open) > 1 ? open : BYTES_NONE;
         promotion_save(txn, &promotion);
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
 }
 
@@ -458,7 +458,7 @@ static bool is_stored(struct catalog_txn *txn, struct bytes id)
     if (promotion_load(txn, id, &promotion) != OK) {
         return false;
     }
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return true;
 }
 
@@ -485,7 +485,7 @@ static bool is_in_history(struct catalog_txn *txn, struct bytes ids, size_t n_st
                            "removed from the history: use a new key",
                            BYTES_ARG(id));
     }
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return is_kept;
 }
 

@@ -114,7 +114,7 @@ static void reject_identical(const struct decision *rejection)
             decision.plan_hash = other.plan_hash;
             record(&decision);
         }
-        promotion_release(&other);
+        promotion_destroy(&other);
     }
     buffer_release(&ids);
 }
@@ -187,7 +187,7 @@ static bool load_ended(const struct command_context *context, struct bytes id,
     if (out->state == state) {
         return true;
     }
-    promotion_release(out);
+    promotion_destroy(out);
     return false;
 }
 
@@ -205,7 +205,7 @@ static bool is_fulfilled(const struct decision *decision, struct bytes id)
     earlier = find_earlier(decision);
     is_so = earlier != NULL && earlier->is_approval == decision->is_approval &&
             digest_equal(&decision->plan_hash, &decision->promotion->plan_hash);
-    promotion_release(decision->promotion);
+    promotion_destroy(decision->promotion);
     return is_so;
 }
 
@@ -229,7 +229,7 @@ void apply_promotion_decide(const struct command_context *context, struct unpack
         apply_answer(outcome, id, OK, "", "", true);
     } else if (apply_load_plan(context, id, &decision.plan_hash, &promotion, outcome)) {
         decide(&decision);
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
 }
 
@@ -263,5 +263,5 @@ void apply_promotion_cancel(const struct command_context *context, struct unpack
                            "the approve permission on the target can",
                            BYTES_ARG(context->actor));
     }
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
 }

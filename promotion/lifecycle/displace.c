@@ -91,7 +91,7 @@ static void add_displaced(struct catalog_txn *txn, const struct stage *stage,
         displaced.fates[i] = fate_by_tags(txn, stage, commit, waiting, &waiting->items[i]);
     }
     if (!is_affected || (is_manual && !keeps_all_items(&displaced))) {
-        promotion_release(waiting);
+        promotion_destroy(waiting);
         return;
     }
     out->list = memory_resize(out->list, (out->n + 1) * sizeof *out->list);
@@ -256,7 +256,7 @@ void displacement_apply(const struct command_context *context, const struct pipe
 void displacement_release(struct displacement *displacement)
 {
     for (size_t i = 0; i < displacement->n; i++) {
-        promotion_release(&displacement->list[i].promotion);
+        promotion_destroy(&displacement->list[i].promotion);
     }
     free(displacement->list);
 }

@@ -69,7 +69,7 @@ static bool are_linked(const struct command_context *context,
             is_valid = !bytes_equal(decision->ids[i], decision->ids[k]);
         }
     }
-    promotion_release(&first);
+    promotion_destroy(&first);
     if (!is_valid) {
         (void)outcome_fail(outcome, ERROR_INVALID,
                            "linked must list only promotions that are linked to this one, and "

@@ -56,7 +56,7 @@ static bool load_identical(struct catalog_txn *txn, const struct promotion *prom
     if (out->state == PROMOTION_OPEN && promotions_are_identical(promotion, out)) {
         return true;
     }
-    promotion_release(out);
+    promotion_destroy(out);
     return false;
 }
 
@@ -132,7 +132,7 @@ bool repetition_find_open(struct catalog_txn *txn, const struct pipeline *pipeli
         if (is_found) {
             snprintf(id, PROMOTION_ID_SIZE + 1, BYTES_FMT, BYTES_ARG(open.id));
         }
-        promotion_release(&open);
+        promotion_destroy(&open);
     }
     return is_found;
 }
@@ -249,10 +249,10 @@ static bool trace_tag(struct catalog_txn *txn, const struct promotion *request,
         set != NULL && promotion_is_release(origin) && have_same_stage(origin, request) &&
         (digest_equal(&tag->expect, &item->root) || digest_equal(&tag->expect, &set->expect));
     if (loaded.stage_revision > last->stage_revision) {
-        promotion_release(last);
+        promotion_destroy(last);
         *last = loaded;
     } else {
-        promotion_release(&loaded);
+        promotion_destroy(&loaded);
     }
     return is_traced;
 }
@@ -285,6 +285,6 @@ bool repetition_find_achieved(struct catalog_txn *txn, const struct pipeline *pi
     if (is_achieved) {
         snprintf(id, PROMOTION_ID_SIZE + 1, BYTES_FMT, BYTES_ARG(last.id));
     }
-    promotion_release(&last);
+    promotion_destroy(&last);
     return is_achieved;
 }

@@ -21,7 +21,7 @@ enum repetition {
 /* Do both bring the same images to the same stage, with the same tags? Who asked, why, and what the
  * tags named before do not count. */
 bool promotions_are_identical(const struct promotion *a, const struct promotion *b);
-/* Loads the oldest other open promotion that is identical. Release *out with promotion_release().
+/* Loads the oldest other open promotion that is identical. Release *out with promotion_destroy().
  * Returns false if there is none. */
 bool repetition_load_identical(struct catalog_txn *txn, const struct promotion *promotion,
                                struct promotion *out);

@@ -37,7 +37,7 @@ static void end_old_plan(struct catalog_txn *txn, struct bytes id)
     CHECK(promotion_load(txn, id, &old) == OK);
     old.state = PROMOTION_SUPERSEDED;
     promotion_save(txn, &old);
-    promotion_release(&old);
+    promotion_destroy(&old);
 }
 
 void replan_save(const struct command_context *context, const struct pipeline *pipeline,

@@ -179,7 +179,7 @@ static void drop_spared(struct catalog_txn *txn, const struct stage *stage,
                        : !follows(txn, stage, &other, promotion)) {
             memmove(candidates->ids[n++], candidates->ids[i], sizeof *candidates->ids);
         }
-        promotion_release(&other);
+        promotion_destroy(&other);
     }
     candidates->n = n;
 }
@@ -199,7 +199,7 @@ static struct rivals find_rivals(struct catalog_txn *txn, const struct promotion
             !promotion_has_lapsed(txn, &other)) {
             add_rival(&rivals, other.id);
         }
-        promotion_release(&other);
+        promotion_destroy(&other);
     }
     return rivals;
 }
@@ -223,7 +223,7 @@ void supersede_one(const struct command_context *context, struct bytes id,
     audit_append(context, "promotion.superseded", other.pipeline, other.id,
                  json_pack("{s:s, s:s%}", "code", "SUPERSEDED", "by", by->id.data, by->id.size));
     other.text = BYTES_NONE;
-    promotion_release(&other);
+    promotion_destroy(&other);
 }
 
 static void end_rivals(const struct command_context *context, const struct promotion *promotion,

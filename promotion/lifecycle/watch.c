@@ -448,7 +448,7 @@ static void evaluate_one(struct catalog_txn *txn, struct watched *watched, struc
         note_awaited(watched, turn);
     }
     is_due = evaluation_is_due(&evaluation) || scan_refusal_is_due(txn, &promotion, &evaluation);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     note_work(watched, &evaluation, turn);
     if (bucket_check_is_due(watched, &evaluation, turn->now_ms) || is_due) {
         snprintf(turn->due[turn->n_due++], PROMOTION_ID_SIZE + 1, "%s", watched->id);

@@ -335,7 +335,7 @@ bool stage_receipts_are_pending(struct catalog_txn *txn, struct bytes id)
             }
         }
     }
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return is_pending;
 }
 
@@ -377,7 +377,7 @@ void stage_receipts_search(const struct command_context *context)
         }
         if (is_found) {
             n += promotion.n_items;
-            promotion_release(&promotion);
+            promotion_destroy(&promotion);
         }
     }
 }
@@ -510,7 +510,7 @@ static void want_receipts(struct catalog_txn *txn, const struct receipted_image 
         }
     }
     json_decref(scans);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
 }
 
 void stage_receipts_find(struct catalog_txn *txn, uint64_t now_ms, struct table_key *place,

@@ -45,7 +45,7 @@ bool apply_load_open(const struct command_context *context, struct bytes id, str
     if (out->state != PROMOTION_OPEN) {
         (void)outcome_fail(outcome, ERROR_CONFLICT, "promotion %.*s is already %s", BYTES_ARG(id),
                            promotion_state_name(out->state));
-        promotion_release(out);
+        promotion_destroy(out);
         return false;
     }
     return true;
@@ -62,7 +62,7 @@ bool apply_load_plan(const struct command_context *context, struct bytes id,
                            "the plan of promotion %.*s has changed since you reviewed it: review "
                            "it again, then decide",
                            BYTES_ARG(id));
-        promotion_release(out);
+        promotion_destroy(out);
         return false;
     }
     return true;

@@ -156,7 +156,7 @@ void promotion_init(struct promotion *promotion, size_t n_items)
     promotion->n_items = n_items;
 }
 
-void promotion_release(struct promotion *promotion)
+void promotion_destroy(struct promotion *promotion)
 {
     size_t i;
 

@@ -183,9 +183,9 @@ bool rollback_has_terms(const struct rollback_terms *terms);
 void rollback_terms_pack(struct buffer *out, const struct rollback_terms *terms);
 void rollback_terms_unpack(struct unpacker *in, struct rollback_terms *out);
 
-/* Start with n_items empty items; promotion_release() frees them. */
+/* Start with n_items empty items; promotion_destroy() frees them. */
 void promotion_init(struct promotion *promotion, size_t n_items);
-void promotion_release(struct promotion *promotion);
+void promotion_destroy(struct promotion *promotion);
 
 /* A copy of the record, valid after the transaction. May return ERROR_NOT_FOUND. */
 enum error promotion_load(struct catalog_txn *txn, struct bytes id, struct promotion *out) MUST_USE;

@@ -17,7 +17,7 @@ void rejections_store(struct catalog_txn *txn, const struct promotion *promotion
 /* In apply: call it for each promotion that is cut from the history. */
 void rejections_delete(struct catalog_txn *txn, const struct promotion *promotion);
 
-/* Release *out with promotion_release(). ERROR_NOT_FOUND: there is none. */
+/* Release *out with promotion_destroy(). ERROR_NOT_FOUND: there is none. */
 enum error rejection_load(struct catalog_txn *txn, struct bytes target, const struct digest *digest,
                           struct promotion *out) MUST_USE;
 /* The person who rejected the promotion, borrowed from it. Their comment is its text. */

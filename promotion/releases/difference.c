@@ -414,7 +414,7 @@ static bool is_rejected(const struct comparison *comparison, struct release_offe
     counts = !has_outdated_item(comparison, &rejected) &&
              pass_over(offer, OFFER_REJECTED, "its promotion " BYTES_FMT " was rejected",
                        BYTES_ARG(rejected.id));
-    promotion_release(&rejected);
+    promotion_destroy(&rejected);
     return counts;
 }
 

@@ -50,7 +50,7 @@ enum error environment_of_revision(struct catalog_txn *txn, const struct pipelin
     }
     /* Commands that arrive together share an index, but each has a time of its own. */
     *out = (struct environment_instant){.time_ms = promotion.committed_ms};
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return OK;
 }
 
@@ -64,7 +64,7 @@ static bool is_reached(struct catalog_txn *txn, struct bytes id,
         return true;
     }
     is_reached = environment_has_reached(instant, promotion.committed_ms, promotion.commit_index);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return is_reached;
 }
 

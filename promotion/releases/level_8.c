@@ -73,7 +73,7 @@ static void read_tag_history(struct image_history *history, struct bytes tag)
         if (promotion_is(&promotion, KIND_ROLLBACK)) {
             raise_time(&history->rolled_back_ms, interval.to_ms);
         }
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
 }
 

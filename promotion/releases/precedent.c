@@ -44,7 +44,7 @@ bool precedent_load_rejection(const struct releases *target, const struct digest
     if (out->updated_ms > precedent_arrival_ms(target, digest)) {
         return true;
     }
-    promotion_release(out);
+    promotion_destroy(out);
     return false;
 }
 
@@ -253,7 +253,7 @@ static bool find_rejection(const struct comparison *comparison, struct precedent
         return false;
     }
     snprintf(out->promotion, sizeof out->promotion, BYTES_FMT, BYTES_ARG(rejected.id));
-    promotion_release(&rejected);
+    promotion_destroy(&rejected);
     return found(comparison, PRECEDENT_REJECTED, NULL, out);
 }
 

@@ -47,7 +47,7 @@ bool precedent_goes_back(const struct precedent *precedent);
 /* When the image entered the repository or else arrived there; 0: the repository lacks it. */
 uint64_t precedent_arrival_ms(const struct releases *target, const struct digest *digest);
 /* Loads the last rejected promotion of the image, unless the image has been promoted after all.
- * Release *out with promotion_release(). Returns false if there is none. */
+ * Release *out with promotion_destroy(). Returns false if there is none. */
 bool precedent_load_rejection(const struct releases *target, const struct digest *digest,
                               struct promotion *out);
 

@@ -78,7 +78,7 @@ static uint64_t last_change_ms(struct catalog_txn *txn, const struct rollback_wi
                 first_ms = ms != 0 && (first_ms == 0 || ms < first_ms) ? ms : first_ms;
             }
         }
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
     return first_ms;
 }

@@ -130,7 +130,7 @@ static bool is_same_request(struct catalog_txn *txn, const struct promotion *rol
               earlier.rollback.is_chosen == terms->is_chosen &&
               (terms->is_chosen ? earlier.rollback.revision == terms->revision
                                 : withdraws(&earlier, item));
-    promotion_release(&earlier);
+    promotion_destroy(&earlier);
     return is_same;
 }
 

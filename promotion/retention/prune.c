@@ -179,7 +179,7 @@ static bool precedes_needed(struct pruning *pruning, const struct promotion *pro
         return revisions_end_with(txn, promotion);
     }
     precedes = is_needed(pruning, &next);
-    promotion_release(&next);
+    promotion_destroy(&next);
     return precedes;
 }
 
@@ -197,7 +197,7 @@ static enum verdict promotion_judge(struct pruning *pruning, struct bytes key, s
     (void)value;
     promotion_at(pruning->txn, key, &promotion);
     stays = is_needed(pruning, &promotion) || precedes_needed(pruning, &promotion);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return stays ? STAYS : GOES;
 }
 
@@ -213,7 +213,7 @@ static void promotion_remove(struct catalog_txn *txn, struct bytes key)
     kept_checks_delete(txn, promotion.id);
     rejections_delete(txn, &promotion);
     promotion_delete(txn, &promotion);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
 }
 
 static enum verdict candidate_judge(struct pruning *pruning, struct bytes key, struct bytes value)

@@ -192,7 +192,7 @@ static json_t *revision_of(struct release_states *states, const char *id)
         revision = json_null();
         if (promotion_load(states->releases.txn, bytes_of_string(id), &promotion) == OK) {
             revision = json_integer((json_int_t)promotion.stage_revision);
-            promotion_release(&promotion);
+            promotion_destroy(&promotion);
         }
         json_object_set_new(states->revisions, id, revision);
     }

@@ -130,7 +130,7 @@ static void list_incomplete(struct catalog_txn *txn, uint64_t now_ms, json_t *li
                 add_incomplete(&promotion, gate, named, list);
             }
         }
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
     json_decref(named);
     free(evaluation);

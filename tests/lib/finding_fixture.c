@@ -123,7 +123,7 @@ struct gate_outcome evidence_ask(struct catalog_fixture *fixture, const char *ga
     }
     catalog_read_end(&txn);
     pipeline_release(pipeline);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     assert_string_not_equal(out.type, "");
     return out;
 }

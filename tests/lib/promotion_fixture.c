@@ -257,7 +257,7 @@ enum promotion_state shop_state(struct catalog_fixture *fixture, const char *nam
     struct promotion promotion = shop_load(fixture, name);
     enum promotion_state promotion_state = promotion.state;
 
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return promotion_state;
 }
 
@@ -271,7 +271,7 @@ struct shop_result shop_decide(struct catalog_fixture *fixture, const char *acto
 
     command_promotion_decide(&command, &id, text_of(actor), shop_id(name, memory), is_approval,
                              text_of("looked at it"), &promotion.plan_hash);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return shop_result_of(fixture, &command);
 }
 

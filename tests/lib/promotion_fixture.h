@@ -110,7 +110,7 @@ struct shop_result shop_commit(struct catalog_fixture *fixture, const char *name
 void shop_promote_to_test(struct catalog_fixture *fixture, const char *name, const char *image,
                           const char *tag);
 
-/* The promotion's record; call promotion_release(). */
+/* The promotion's record; call promotion_destroy(). */
 struct promotion shop_load(struct catalog_fixture *fixture, const char *name);
 
 /* The state of a promotion, which must exist. */

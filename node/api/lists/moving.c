@@ -64,7 +64,7 @@ static void add_promotion(struct moving *moving, struct bytes id)
         return;
     }
     if (!bytes_equal_string(promotion.pipeline, moving->pipeline->name)) {
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
         return;
     }
     moving->list = array_grow(moving->list, moving->n, &moving->capacity, sizeof *moving->list);
@@ -101,7 +101,7 @@ struct moving *moving_open(struct exchange *exchange, struct catalog_txn *txn,
 void moving_close(struct moving *moving)
 {
     for (size_t i = 0; i < moving->n; i++) {
-        promotion_release(&moving->list[i].promotion);
+        promotion_destroy(&moving->list[i].promotion);
         json_decref(moving->list[i].state);
     }
     json_decref(moving->by_target);

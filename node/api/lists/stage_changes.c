@@ -657,7 +657,7 @@ enum error promotion_changes_get(struct api_call *call)
             return fail(call->why, ERROR_NOT_FOUND, PROMOTION_UNKNOWN);
         }
         error = list_items(&step, &promotion);
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
     if (error == OK && json_array_size(step.changes->rows) > 0) {
         (void)repository_stage(call->txn,

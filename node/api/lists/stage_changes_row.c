@@ -138,7 +138,7 @@ static void add_rejection(const struct change_pair *pair, const struct release_o
                         json_sprintf("%s by " BYTES_FMT "%s" BYTES_FMT, offer->why.text,
                                      BYTES_ARG(actor), comment.size > 0 ? ": " : "",
                                      BYTES_ARG(comment)));
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
 }
 
 /* The schema ServiceRelease. */

@@ -130,7 +130,7 @@ static bool sees_promotion(struct exchange *caller, struct catalog_txn *txn, str
         return false;
     }
     is_visible = promotion_is_all_visible(caller, txn, &promotion);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return is_visible;
 }
 

@@ -240,7 +240,7 @@ static void add_identical(struct catalog_txn *txn, const struct promotion *promo
         json_object_set_new(document, "identical",
                             json_pack("{s:o, s:o}", "id", json_of_text(other.id), "requester",
                                       json_of_text(other.requester)));
-        promotion_release(&other);
+        promotion_destroy(&other);
     }
 }
 
@@ -455,7 +455,7 @@ void promotion_call_evaluate(struct promotion_call *call)
         promotion_call_verify(call, &txn, &promotion, &evaluation, promotion_call_evaluate);
     catalog_read_end(&txn);
     if (is_verifying) {
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
         return;
     }
     if (!is_visible) {
@@ -470,5 +470,5 @@ void promotion_call_evaluate(struct promotion_call *call)
     } else {
         promotion_call_answer(call, &promotion, &evaluation, false);
     }
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
 }

@@ -127,7 +127,7 @@ static bool load_achieved(struct promotion_call *call, struct catalog_txn *txn,
                                   agreed_time_ms(exchange_worker(call->exchange)), id)) {
         return false;
     }
-    promotion_release(promotion);
+    promotion_destroy(promotion);
     CHECK(promotion_load(txn, bytes_of_string(id), promotion) == OK);
     call->repetitions[linked_call_index(call)] = REPETITION_ACHIEVED;
     return true;
@@ -167,7 +167,7 @@ static void dry_run(struct promotion_call *call)
     }
     pipeline_release(pipeline);
     catalog_read_end(&txn);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
 }
 
 /* A request requires the right to push to the source, or for a rollback the right to approve there.

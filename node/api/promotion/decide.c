@@ -46,7 +46,7 @@ static void explain_refusal(const struct promotion_call *call, struct bytes id, 
             approvals_explain_groups(&txn, stage, exchange_actor(call->exchange), why);
         }
         pipeline_release(pipeline);
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
     catalog_read_end(&txn);
 }
@@ -168,7 +168,7 @@ static void decide(struct promotion_call *call)
     } else {
         propose_decision(call, &plan_hash);
     }
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
 }
 
 /* The gates of an override, joined by commas. */

@@ -81,7 +81,7 @@ static void add_promotion(struct about *about, struct bytes id)
                       promotion_state_name(promotion.state), "updated",
                       stamp_json(about->txn, promotion.updated_ms)));
     }
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
 }
 
 static bool residence_is_cut(const struct about *about)
@@ -232,7 +232,7 @@ static void add_open_promotions(struct about *about)
         for (size_t i = 0; i < promotion_size(&promotion); i++) {
             is_in = is_in || digest_equal(&promotion.items[i].root, &about->digest);
         }
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
         if (is_in) {
             add_promotion(about, id);
         }

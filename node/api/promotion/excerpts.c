@@ -56,7 +56,7 @@ enum error excerpts_prepare(struct api_call *call)
         evaluate_stored(call->txn, &promotion, now_ms, &evaluation);
         evidence_wanted_find_excerpts(call->txn, &promotion, &evaluation, now_ms, &state->wanted);
     }
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     call->wait = state->wanted.n > 0 ? make : NULL;
     return OK;
 }
@@ -80,7 +80,7 @@ void excerpts_prepare_trial(struct api_call *call, const struct pipeline *pipeli
             evidence_wanted_add_excerpts(call->txn, pipeline, &promotion,
                                          agreed_time_ms(call->worker), &state->wanted);
         }
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
     call->wait = state->wanted.n > 0 ? make : NULL;
 }

@@ -51,7 +51,7 @@ enum error promotion_explain(struct api_call *call)
             withdrawn_describe(call->exchange, call->txn, &promotion, call->answer);
             promotion_hide_texts(call->exchange, call->txn, &promotion, call->answer);
         }
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
     return call->answer != NULL ? OK : fail(call->why, ERROR_NOT_FOUND, PROMOTION_UNKNOWN);
 }
@@ -171,7 +171,7 @@ static void add_places(struct api_call *call, json_t *gates)
                 remedy_add_to_gate(gate);
             }
         }
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
     scan_queue_leave(&visit);
 }

@@ -96,7 +96,7 @@ static bool poll_promotion(struct event_stream *stream, void *data)
             send_event(stream, data, document);
             json_decref(document);
         }
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
     catalog_read_end(&txn);
     return is_open;
@@ -111,7 +111,7 @@ static void answer_follow(struct exchange *exchange)
     catalog_read(exchange_worker(exchange)->catalog, &txn);
     if (promotion_load(&txn, exchange_parameter(exchange, "id"), &promotion) == OK) {
         is_visible = promotion_is_visible(exchange, &txn, &promotion);
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
     catalog_read_end(&txn);
     if (is_visible) {

@@ -117,7 +117,7 @@ static json_t *history_json(struct api_call *call, const char *pipeline, const c
         if (promotion_is_visible(call->exchange, call->txn, &promotion)) {
             size += list_add_item(list, revision_json(call->exchange, call->txn, &promotion));
         }
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
     return json_pack("{s:s, s:s, s:o, s:o, s:o*}", "pipeline", pipeline, "stage", stage,
                      "revisions", list, "last",

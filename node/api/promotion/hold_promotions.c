@@ -125,7 +125,7 @@ static json_t *released_json(struct api_call *call, struct bytes id, struct byte
         json_decref(waits);
     }
     pipeline_release(pipeline);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return entry;
 }
 

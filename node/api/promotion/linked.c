@@ -108,7 +108,7 @@ static enum error check_linked(const struct promotion_call *call, struct bytes i
     error = is_shown
                 ? login_check_decision(call->exchange, &promotion, call->kind == CALL_CANCEL, why)
                 : ERROR_NOT_FOUND;
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return error;
 }
 
@@ -240,7 +240,7 @@ static void find_next_created(struct promotion_call *call, size_t index)
     }
     catalog_read_end(&txn);
     snprintf(call->id, sizeof call->id, "%.*s", BYTES_ARG(id));
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
 }
 
 static json_t *decision_view(const struct linked_call *linked)

@@ -115,7 +115,7 @@ static json_t *promotion_json(const struct listing *listing, struct bytes id)
                 promotion_visible_view(listing->exchange, listing->txn, &promotion, &evaluation);
         }
     }
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return document;
 }
 

@@ -203,7 +203,7 @@ static json_t *dry_run_json(struct api_call *call, const struct pipeline *pipeli
             promotion_is_visible(call->exchange, call->txn, &promotion)) {
             json_array_append_new(open, trial_json(call, pipeline, id, &promotion));
         }
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
     return json_pack("{s:b, s:o, s:o, s:o*}", "dry_run", 1, "revision",
                      json_of_digest(&pipeline->revision), "open", open, "warnings",

@@ -102,7 +102,7 @@ enum error receipt_make_key(struct api_call *call)
     if (error == OK) {
         key_command(call->command, call->actor, command_signing_key_put);
     }
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return error;
 }
 
@@ -121,7 +121,7 @@ enum error receipt_get(struct api_call *call)
         call->answer = envelope_sign(statement_of(call, &promotion), &key);
         error = call->answer != NULL ? OK : ERROR_TOO_LARGE;
     }
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return error;
 }
 
@@ -141,7 +141,7 @@ static enum error load_scans(struct api_call *call, json_t **out)
     if (error == OK) {
         *out = kept_scans_load(call->txn, promotion.id);
     }
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return error;
 }
 

@@ -48,7 +48,7 @@ static const char *find_earlier(struct api_call *call, const struct rollback_wis
 
         if (is_same) {
             is_same = rollback_wish_led_to(call->txn, wish, &earlier);
-            promotion_release(&earlier);
+            promotion_destroy(&earlier);
         }
         if (is_same || n == 1) {
             json_array_insert_new(ids, 0, json_of_text(id));
@@ -81,7 +81,7 @@ static void describe_named(struct api_call *call, const struct rollback_wish *wi
             if (rollback_wish_awaits(call->txn, wish, &open)) {
                 json_array_append_new(waiting, json_of_text(id));
             }
-            promotion_release(&open);
+            promotion_destroy(&open);
         }
     }
     json_object_update_new(out, json_pack("{s:o, s:o}", "tags", tags, "waiting", waiting));

@@ -58,7 +58,7 @@ static uint64_t committed_ms(struct api_call *call, struct bytes pipeline, uint6
         return 0;
     }
     time_ms = promotion.committed_ms;
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return time_ms;
 }
 
@@ -270,7 +270,7 @@ static void add_revision(struct page *page, json_int_t revision)
         add_gap(page, revision, "hidden");
         page->work += HIDDEN_WORK * (promotion_size(&promotion) + 1);
     }
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
 }
 
 static bool has_room(const struct page *page)

@@ -324,7 +324,7 @@ static void add_linked(const struct exchange *exchange, struct catalog_txn *txn,
                                                   json_of_text(other.to), "state",
                                                   promotion_state_name(other.state)));
         }
-        promotion_release(&other);
+        promotion_destroy(&other);
     }
     json_object_set_new(document, "linked_omitted",
                         json_integer((json_int_t)(n - 1 - json_array_size(list))));

@@ -157,7 +157,7 @@ static enum error webhook_post(struct api_call *call)
                                    bytes_of_string(gate), &promotion.plan_hash, state,
                                    webhook_text_fit(call->worker->catalog, reason, memory));
         }
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
     return is_awaited || call->wait != NULL
                ? OK

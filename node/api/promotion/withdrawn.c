@@ -34,7 +34,7 @@ json_t *withdrawn_by_json(struct catalog_txn *txn, struct bytes repository,
                       "revision", (json_int_t)rollback.stage_revision, "requester",
                       json_of_text(rollback.requester), "reason", json_of_text(rollback.reason),
                       "time", stamp_json(txn, rollback.committed_ms));
-    promotion_release(&rollback);
+    promotion_destroy(&rollback);
     return value;
 }
 
@@ -89,7 +89,7 @@ json_t *withdrawn_stops_json(const struct exchange *exchange, struct catalog_txn
             promotion_is_visible(exchange, txn, &promotion)) {
             json_array_append_new(ids, json_of_text(id));
         }
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
     json_decref(images);
     return ids;

@@ -189,7 +189,7 @@ static void check_promoted(struct catalog_txn *txn, const char *tag)
             violation("I-12: promotion %s set a tag, is %s and has %zu approvals", id,
                       promotion_state_name(promotion.state), promotion.n_approvals);
         }
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
         for (size_t i = 0; i < n; i++) {
             if (strcmp(ids[i], id) == 0) {
                 violation("I-13: promotion %s set a tag twice", id);
@@ -227,7 +227,7 @@ static void check_cases(struct catalog_txn *txn)
             violation("I-13: there are two promotions of key %u", wanted->key);
         }
         has[wanted->key] = true;
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
 }
 

@@ -103,7 +103,7 @@ static bool build_approve(struct operation *operation, struct host *host)
     }
     command_promotion_decide(&operation->command, &operation->id, APPROVER, bytes_of_string(id),
                              true, BYTES_NONE, &promotion.plan_hash);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return true;
 }
 

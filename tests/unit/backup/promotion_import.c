@@ -55,7 +55,7 @@ static void test_import__all_tags_as_one_revision(void **state)
     assert_true(promotion_is(&promotion, KIND_IMPORT));
     assert_int_equal(promotion.n_items, 2);
     assert_int_equal(promotion.stage_revision, 1);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     catalog_read_end(&txn);
 
     /* Once: from then on only promotions change it. */
@@ -102,7 +102,7 @@ static void test_import__many_images(void **state)
     }
     assert_int_equal(promotion_load(&txn, shop_id("a", memory), &promotion), OK);
     assert_int_equal(promotion.n_items, PROMOTION_ITEMS_MAX);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     catalog_read_end(&txn);
 }
 
@@ -252,7 +252,7 @@ static void exempt(struct catalog_fixture *fixture, const char *name)
         assert_int_equal(result.error, OK);
         assert_int_equal(result.status, OK);
     }
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
 }
 
 /* The freeze covers both stages, but the exemption is only for what enters prod. */

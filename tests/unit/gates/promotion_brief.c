@@ -46,7 +46,7 @@ static json_t *ask(struct catalog_fixture *fixture, const char *promotion_name, 
     }
     json_decref(gates);
     pipeline_release(pipeline);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     assert_non_null(found);
     return found;
 }

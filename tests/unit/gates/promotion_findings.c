@@ -135,7 +135,7 @@ static size_t count_wanted(struct catalog_fixture *fixture, const char *name)
     n = wanted.n;
     evidence_wanted_release(&wanted);
     catalog_read_end(&txn);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return n;
 }
 

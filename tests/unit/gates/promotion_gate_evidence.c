@@ -293,7 +293,7 @@ static void hook_answers(struct trial *trial, enum webhook_answer_state state)
     id = fixture_id(&trial->fixture);
     command_webhook_answer(&command, &id, text_of("caisson"), shop_id("A", memory), text_of("g"),
                            &promotion.plan_hash, state, text_of("text"));
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     assert_int_equal(fixture_apply(&trial->fixture, &command), OK);
 }
 

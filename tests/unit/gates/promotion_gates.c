@@ -306,7 +306,7 @@ static char *gates_of_a_warning(struct catalog_fixture *fixture)
     assert_string_equal(attempt(fixture, "A", "1.0"), "");
     promotion = shop_load(fixture, "A");
     gates = bytes_to_string(promotion.gates);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return gates;
 }
 
@@ -464,7 +464,7 @@ static void test_mode__warns(void **state)
     catalog_read(fixture->catalog, &txn);
     evaluate_stored(&txn, &promotion, fixture->time_ms, &evaluation);
     catalog_read_end(&txn);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     assert_int_equal(evaluation.verdict, VERDICT_READY);
     assert_int_equal(evaluation.gates[evaluation.n_gates - 1].result, GATE_WARN);
     assert_string_equal(evaluation.gates[evaluation.n_gates - 1].code, "IMAGE_TOO_LARGE");

@@ -91,7 +91,7 @@ static void test_reasons__a_long_one_is_stored_and_ends_with_a_word(void **state
     promotion = shop_load(fixture, "A");
     assert_in_range(promotion.text.size, GATE_TEXT_SIZE - 16, GATE_TEXT_SIZE - 1);
     assert_true(bytes_ends_with(promotion.text, text_of(" wwwwwww ...")));
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
 }
 
 static void test_letters__a_cut_leaves_characters_whole(void **state)

@@ -88,7 +88,7 @@ static struct wishes wanted(struct catalog_fixture *fixture)
     OPEN_PROMOTION_FOR_EACH (id, &txn) {
         assert_int_equal(promotion_load(&txn, id, &promotion), OK);
         scan_wanted_of(&txn, &promotion, fixture->time_ms, note_wish, &wishes);
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
     catalog_read_end(&txn);
     return wishes;

@@ -83,7 +83,7 @@ static struct buffer excerpt_of(struct catalog_fixture *fixture, const char *det
     json_decref(findings);
     buffer_release(&answer);
     evidence_wanted_release(&wanted);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     catalog_read_end(&txn);
     return command;
 }

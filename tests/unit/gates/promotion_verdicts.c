@@ -282,7 +282,7 @@ static struct answers ask(struct world *world, const struct team *team)
     }
     evidence_wanted_release(&wanted);
     pipeline_release(pipeline);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return n_verified > 0 ? ask(world, team) : answers;
 }
 

@@ -38,7 +38,7 @@ static json_t *release_of(struct catalog_fixture *fixture, const char *name)
     release = stage_report_release(&txn, &promotion, &policy);
     catalog_read_end(&txn);
     json_decref(policy.document);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return release;
 }
 

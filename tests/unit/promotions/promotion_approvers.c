@@ -112,7 +112,7 @@ static json_t *look(struct catalog_fixture *fixture, const char *name, bool show
         found = strcmp(json_member_string(gate, "id"), "review") == 0 ? json_incref(gate) : found;
     }
     json_decref(gates);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return found;
 }
 

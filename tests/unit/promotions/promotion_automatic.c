@@ -74,7 +74,7 @@ static enum promotion_state state_of(struct catalog_fixture *fixture, const char
     struct promotion promotion = load(fixture, id);
     enum promotion_state promotion_state = promotion.state;
 
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return promotion_state;
 }
 
@@ -109,7 +109,7 @@ static void test_automatic__takes_what_is_pushed_and_nothing_older(void **state)
     promotion = load(fixture, taken.id);
     assert_true(promotion_is(&promotion, KIND_AUTOMATIC));
     assert_true(bytes_equal_string(promotion.requester, "ci"));
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     assert_int_equal(commit(fixture, taken.id).status, OK);
     assert_int_equal(shop_tag(fixture, "test/shop/web", "1.0", &tagged), OK);
     assert_true(digest_equal(&tagged, &image));
@@ -223,7 +223,7 @@ static void test_automatic__keeps_a_release_set_together(void **state)
     assert_int_equal(promotion.n_items, 2);
     /* Who asked for the step before, not who happened to commit it. */
     assert_true(bytes_equal_string(promotion.requester, "eve"));
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     automatic_watch_close(watch);
 }
 
@@ -244,7 +244,7 @@ static void test_automatic__who_pushed_may_not_approve(void **state)
     command_promotion_decide(&command, &id, text_of("ci"), promotion.id, true, text_of(""),
                              &promotion.plan_hash);
     assert_int_equal(shop_result_of(fixture, &command).status, ERROR_NOT_ELIGIBLE);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     automatic_watch_close(watch);
 }
 
@@ -330,7 +330,7 @@ static void test_automatic__evidence_follows_its_image(void **state)
     assert_int_equal(taken.n, 1); /* The second comes along with the first. */
     promotion = load(fixture, taken.id);
     assert_true(promotion_is(&promotion, KIND_SYNC));
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     assert_int_equal(commit(fixture, taken.id).status, OK);
     assert_true(shop_has_manifest(fixture, "test/shop/web", &sbom));
     taken = take(fixture, watch);

@@ -48,7 +48,7 @@ static void note_promotion(struct trial *trial)
     assert_int_equal(promotion_load(&txn, result.id, &promotion), OK);
     snprintf(trial->taken + size, sizeof trial->taken - size, BYTES_FMT " ",
              BYTES_ARG(promotion.items[0].source));
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     catalog_read_end(&txn);
 }
 

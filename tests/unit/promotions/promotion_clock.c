@@ -155,7 +155,7 @@ static bool is_ready(struct world *world)
         passes &= evaluation.gates[i].result == GATE_PASS;
     }
     catalog_read_end(&txn);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return passes;
 }
 

@@ -220,7 +220,7 @@ static void promote_whole(struct catalog_fixture *fixture, const char *tag, size
     assert_int_equal(shop_commit(fixture, tag).status, OK);
     promotion = shop_load(fixture, tag);
     assert_int_equal(promotion.items[0].closure_n, n_digests);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
 }
 
 static void test_closure__the_largest_pushes_can_be_promoted(void **state)
@@ -364,7 +364,7 @@ static void test_plan__images_share_the_edges(void **state)
         promotion_init(&promotion, request.n_items);
         assert_int_equal(plan_make(&txn, pipeline, &request, &promotion, NULL),
                          expected[request.n_items - 1]);
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
     pipeline_release(pipeline);
     catalog_read_end(&txn);
@@ -414,7 +414,7 @@ static void run_sequence(struct catalog_fixture *fixture, unsigned seed, char ha
             is_there = promotion_load(&txn, shop_id(id, memory), &promotion) == OK;
             catalog_read_end(&txn);
             if (is_there) {
-                promotion_release(&promotion);
+                promotion_destroy(&promotion);
                 (void)shop_decide(fixture, people[dice % 5], id, dice % 11 != 0);
             }
             break;
@@ -471,7 +471,7 @@ static void test_plan__hash_does_not_depend_on_the_order(void **state)
         assert_int_equal(policy_load(&txn, request.pipeline, &pipeline, NULL), OK);
         assert_int_equal(plan_make(&txn, pipeline, &request, &promotion, NULL), OK);
         hashes[i] = promotion.plan_hash;
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
         pipeline_release(pipeline);
         catalog_read_end(&txn);
         if (i == 0) {

@@ -65,8 +65,8 @@ static void test_commit__is_done_once_however_often_it_is_repeated(void **state)
     catalog_read(fixture->catalog, &txn);
     assert_int_equal(table_count(&txn, TABLE_AUDIT), audits);
     catalog_read_end(&txn);
-    promotion_release(&first);
-    promotion_release(&later);
+    promotion_destroy(&first);
+    promotion_destroy(&later);
 
     (void)fixture_image(fixture, "dev/shop/web", "web-2", "2.0");
     assert_int_equal(

@@ -237,7 +237,7 @@ static void test_difference__rejections_are_indexed_from_level_9_on(void **state
         assert_int_equal(error, level == LEVEL_RELEASES ? OK : ERROR_NOT_FOUND);
         if (error == OK) {
             assert_true(bytes_equal_string(rejection_actor(&rejected), "alice"));
-            promotion_release(&rejected);
+            promotion_destroy(&rejected);
         }
         fixture_end(&fixture);
     }

@@ -81,7 +81,7 @@ static void read_check(struct catalog_fixture *fixture, const char *name, char o
             snprintf(out, GATE_TEXT_SIZE, "%s: %.1000s", gate->code, gate->text);
         }
     }
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     free(evaluation);
 }
 
@@ -207,7 +207,7 @@ static void override_history(struct catalog_fixture *fixture, const char *actor,
 
     command_promotion_override(&command, &id, text_of(actor), shop_id(name, memory),
                                text_of(HISTORY_CHECK), text_of("INC-7"), 0, &promotion.plan_hash);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     assert_int_equal(shop_result_of(fixture, &command).status, OK);
 }
 

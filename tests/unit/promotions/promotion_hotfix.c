@@ -64,7 +64,7 @@ static struct shop_result give(struct catalog_fixture *fixture, const char *acto
     (is_for_freezes ? command_promotion_exempt : command_promotion_override)(
         &command, &id, text_of(actor), promotion.id, text_of(gates), text_of("INC-7"), 0,
         &promotion.plan_hash);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return shop_result_of(fixture, &command);
 }
 
@@ -185,7 +185,7 @@ static void test_exemption__passes_no_hold_after_a_rollback(void **state)
     assert_int_equal(hold.kind, HOLD_AUTOMATIC);
     catalog_read_end(&txn);
     pipeline_release(pipeline);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
 }
 
 static void test_exemption__needs_the_setting_and_one_to_eight_freezes(void **state)

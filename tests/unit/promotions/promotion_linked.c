@@ -72,8 +72,8 @@ static enum error decide(struct catalog_fixture *fixture, const char *actor, enu
     size_t n;
 
     command_promotion_decide_linked(&command, &id, text_of(actor), &decision);
-    promotion_release(&promotions[0]);
-    promotion_release(&promotions[1]);
+    promotion_destroy(&promotions[0]);
+    promotion_destroy(&promotions[1]);
     error = fixture_apply(fixture, &command);
     if (error != OK) {
         return error;
@@ -87,7 +87,7 @@ static size_t approvals_of(struct catalog_fixture *fixture, const char *name)
     struct promotion promotion = shop_load(fixture, name);
     size_t n = promotion.n_approvals;
 
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return n;
 }
 

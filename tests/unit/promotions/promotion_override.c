@@ -34,7 +34,7 @@ static struct shop_result give(struct catalog_fixture *fixture, const char *acto
 
     command_promotion_override(&command, &id, text_of(actor), shop_id(name, memory), text_of(gates),
                                text_of("INC-7"), ttl_ms, &promotion.plan_hash);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return shop_result_of(fixture, &command);
 }
 
@@ -85,7 +85,7 @@ static void test_override__two_people_pass_the_gates_that_they_name(void **state
     assert_int_equal(promotion.n_overrides, 3);
     assert_non_null(memmem(promotion.gates.data, promotion.gates.size, "overridden by alice, carol",
                            strlen("overridden by alice, carol")));
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     check_audit(fixture, 4, 0, 2);
 }
 

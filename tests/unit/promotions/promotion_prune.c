@@ -161,7 +161,7 @@ static bool has_promotion(struct catalog_fixture *fixture, const char *name)
     error = promotion_load(&txn, shop_id(name, memory), &promotion);
     catalog_read_end(&txn);
     if (error == OK) {
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
     return error == OK;
 }

@@ -499,7 +499,7 @@ static void assert_kept_tags(struct story *story, const char *name, const char *
     assert_string_equal(buffer_string(&found), tags);
     buffer_release(&found);
     pipeline_release(pipeline);
-    promotion_release(&rollback);
+    promotion_destroy(&rollback);
 }
 
 static void test_rollback__names_the_tags_that_stay_on_withdrawn_releases(void **state)

@@ -206,7 +206,7 @@ static void check_succession(struct world *world, const struct digest *image, co
                                   order <= 0);
         }
     }
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
 }
 
 /* --- steps ------------------------------------------------------------------------------------ */
@@ -448,7 +448,7 @@ static bool roll_back(struct world *world, size_t stage, uint64_t revision,
     CHECK_THAT(world, !has_all || digest_equal(&model->leader, &then->leader));
     CHECK_THAT(world, how == ROLL_BACK_AND_DELETE_TAGS || count_tags(world, stage) >= n_tags);
     check_deleted_versions(world, stage, &rollback);
-    promotion_release(&rollback);
+    promotion_destroy(&rollback);
     return true;
 }
 
@@ -562,7 +562,7 @@ static bool was_warned(struct world *world, size_t stage)
     assert_int_equal(promotion_load(&txn, id, &promotion), OK);
     catalog_read_end(&txn);
     has_warning = memmem(promotion.gates.data, promotion.gates.size, "\"WAS_", 5) != NULL;
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return has_warning;
 }
 

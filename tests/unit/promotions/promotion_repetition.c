@@ -114,7 +114,7 @@ static size_t count_linked(struct catalog_fixture *fixture, const char *name)
     struct promotion promotion = shop_load(fixture, name);
     size_t n = linked_count(promotion.linked);
 
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return n;
 }
 
@@ -188,7 +188,7 @@ static void test_open__a_webhook_that_refused_is_asked_again(void **state)
     open = shop_load(fixture, "A");
     command_webhook_answer(&command, &id, text_of("caisson"), open.id, text_of("hook"),
                            &open.plan_hash, WEBHOOK_REJECTED, text_of("no"));
-    promotion_release(&open);
+    promotion_destroy(&open);
     assert_int_equal(shop_result_of(fixture, &command).status, OK);
     assert_answer(ask(fixture, "B", (struct ask){0}), "B", "n");
     assert_answer(ask(fixture, "C", (struct ask){0}), "B", "o");

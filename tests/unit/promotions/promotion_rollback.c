@@ -119,7 +119,7 @@ static void test_rollback__goes_back_at_once(void **state)
     promotion = shop_load(fixture, "R");
     assert_true(promotion_is(&promotion, KIND_ROLLBACK));
     assert_int_equal(promotion.stage_revision, 3);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
 }
 
 static void test_environment__revisions_of_one_entry_differ(void **state)
@@ -339,7 +339,7 @@ static enum error plan_twice(struct catalog_fixture *fixture, const struct diges
     assert_int_equal(policy_load(&txn, text_of("shop"), &pipeline, &why), OK);
     promotion_init(&promotion, 2);
     error = plan_make(&txn, pipeline, &request, &promotion, &why);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     pipeline_release(pipeline);
     catalog_read_end(&txn);
     return error;

@@ -86,8 +86,8 @@ static void expect_neighbors(struct catalog_fixture *fixture)
     assert_true(bytes_equal(next, b.id));
     assert_true(!revisions_end_with(&txn, &a) && revisions_end_with(&txn, &b));
     catalog_read_end(&txn);
-    promotion_release(&a);
-    promotion_release(&b);
+    promotion_destroy(&a);
+    promotion_destroy(&b);
 }
 
 static void test_stage_rename__revisions_follow_the_repositories(void **state)

@@ -226,7 +226,7 @@ static void test_supersede__ends_those_that_wait_or_refuses_the_new_one(void **s
     ended = shop_load(fixture, "A");
     assert_int_equal(ended.state, PROMOTION_SUPERSEDED);
     assert_true(bytes_equal_string(ended.code, "SUPERSEDED"));
-    promotion_release(&ended);
+    promotion_destroy(&ended);
     assert_int_equal(shop_decide(fixture, "bob", "A", true).error, ERROR_CONFLICT);
     /* A request that is refused ends nobody. */
     assert_int_equal(promote(fixture, "C", "one", "stable", false).error, ERROR_EXISTS);

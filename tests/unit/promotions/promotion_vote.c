@@ -157,7 +157,7 @@ static void test_vote__an_import_enters_with_the_last_agreement(void **state)
     assert_true(bytes_equal_string(record.requester, "admin"));
     assert_true(record.committed_ms >= fixture->time_ms);
     assert_int_equal(record.n_approvals, 2);
-    promotion_release(&record);
+    promotion_destroy(&record);
     assert_int_equal(decide(fixture, "bob", "shop", &revision, true), ERROR_NOT_FOUND);
     assert_false(has_tag(fixture, "prod/shop/api", "1.0"));
     both_agree(fixture, other);

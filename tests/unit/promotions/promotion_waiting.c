@@ -184,7 +184,7 @@ static bool is_due(struct world *world, const char *id)
     catalog_read(world->fixture.catalog, &txn);
     evaluate_stored(&txn, &promotion, world->fixture.time_ms, &evaluation);
     catalog_read_end(&txn);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     return evaluation_is_due(&evaluation);
 }
 
@@ -290,7 +290,7 @@ static void describe(struct world *world, struct buffer *out)
                 buffer_print(out, "%s" BYTES_FMT, k > 0 ? "+" : ":", BYTES_ARG(item->tags[k].name));
             }
         }
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
 }
 
@@ -320,7 +320,7 @@ static void check_leases(struct world *world)
         struct promotion promotion = shop_load(&world->fixture, world->ids[n]);
 
         n_items += promotion.state == PROMOTION_OPEN ? promotion.n_items : 0;
-        promotion_release(&promotion);
+        promotion_destroy(&promotion);
     }
     catalog_read(world->fixture.catalog, &txn);
     LEASE_FOR_EACH (lease, &txn, BYTES_NONE, NULL, 0) {
@@ -423,7 +423,7 @@ static void test_waiting__an_index_rests_and_brings_all_its_tags(void **state)
     check_answer(&world, "three pushes", "web:1.2+1.2.4+latest");
     promotion = shop_load(&world.fixture, world.ids[0]);
     assert_int_equal(promotion.plans, 1);
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     world_close(&world);
 }
 

@@ -168,7 +168,7 @@ static void test_storage__only_the_checked_plan_is_committed(void **state)
     assert_int_equal(promotion.state, PROMOTION_OPEN);
     assert_true(bytes_equal_string(promotion.text, "why"));
     plan = promotion.plan_hash;
-    promotion_release(&promotion);
+    promotion_destroy(&promotion);
     catalog_read_end(&txn);
     assert_int_equal(commit_checked(&plan).status, OK);
     assert_int_equal(shop_state(&fixture, "A"), PROMOTION_COMMITTED);
