@@ -232,7 +232,7 @@ static enum error check_cb(void *data, size_t i, struct reason *why)
 static void ask_with_quorum(const struct cli_client *client, const json_t *cluster,
                             struct findings *out)
 {
-    bool is_resilient = json_member_int(cluster, "level", 0) >= LEVEL_RESILIENCE;
+    bool is_resilient = json_member_int(cluster, "level", 0) >= LEVEL_10;
     const struct doctor_check checks[] = {
         {.ask = openness_ask},
         {"/api/v1/lost", lost_images_report},

@@ -108,7 +108,7 @@ static bool has_level_verified(struct target *target)
     struct endpoint_answer answer;
     struct reason why;
     json_t *cluster = NULL;
-    int64_t level = LEVEL_VERIFIED;
+    int64_t level = LEVEL_8;
 
     if (endpoint_ask(target->endpoint, &ask, &answer, &why) == OK && answer.status == 200 &&
         json_parse(buffer_view(&answer.body), answer.body.size, &cluster, NULL) == OK) {
@@ -116,7 +116,7 @@ static bool has_level_verified(struct target *target)
     }
     json_decref(cluster);
     endpoint_answer_release(&answer);
-    return level >= LEVEL_VERIFIED;
+    return level >= LEVEL_8;
 }
 
 bool target_limits_depth(struct target *target)

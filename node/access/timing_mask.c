@@ -94,7 +94,7 @@ static void tell(struct login_check *check, const struct guess *guess)
     bool is_known;
 
     catalog_read(check->worker->catalog, &txn);
-    is_known = catalog_level(&txn) >= LEVEL_REMOTES;
+    is_known = catalog_level(&txn) >= LEVEL_5;
     catalog_read_end(&txn);
     if (is_known) {
         memcpy(pair, guess, sizeof pair);

@@ -80,7 +80,7 @@ void fault_command(struct worker *home, const struct object_name *name,
     bool keeps_reason;
 
     catalog_read(home->catalog, &txn);
-    keeps_reason = catalog_level(&txn) >= LEVEL_VERIFIED;
+    keeps_reason = catalog_level(&txn) >= LEVEL_8;
     catalog_read_end(&txn);
     command_id_make(&id);
     if (keeps_reason) {

@@ -73,14 +73,14 @@ static void start(struct retrier *retrier, const struct survey_options *options)
                                    surveyed_cb, retrier);
 }
 
-/* Below LEVEL_VERIFIED, nothing tells unreadable objects from other lost ones. */
+/* Below LEVEL_8, nothing tells unreadable objects from other lost ones. */
 static uint64_t count_to_try(struct bucket *bucket)
 {
     struct objects_count count = {0};
     struct catalog_txn txn;
 
     catalog_read(bucket->home->catalog, &txn);
-    if (catalog_level(&txn) >= LEVEL_VERIFIED) {
+    if (catalog_level(&txn) >= LEVEL_8) {
         count.missing = catalog_count_unreadable(&txn);
     } else {
         catalog_count_objects(&txn, &count);

@@ -366,7 +366,7 @@ static void check_next(struct survey *survey)
     struct catalog_txn txn;
 
     catalog_read(survey->home->catalog, &txn);
-    survey->knows_reasons = catalog_level(&txn) >= LEVEL_VERIFIED;
+    survey->knows_reasons = catalog_level(&txn) >= LEVEL_8;
     for (size_t n = 0; !asks && has_more && n < RECORDS_MAX; n++) {
         has_more = step(survey, &txn, &blob);
         if (has_more) {

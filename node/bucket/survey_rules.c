@@ -46,7 +46,7 @@ static void record_finding(struct survey *survey)
     bool is_news;
 
     catalog_read(survey->home->catalog, &txn);
-    is_news = catalog_level(&txn) >= LEVEL_VERIFIED && catalog_lifecycle_finding(&txn) != finding;
+    is_news = catalog_level(&txn) >= LEVEL_8 && catalog_lifecycle_finding(&txn) != finding;
     catalog_read_end(&txn);
     if (finding == LIFECYCLE_RULE_FOUND) {
         LOG_WARN("a lifecycle rule of the bucket expires or archives objects of this cluster");

@@ -92,7 +92,7 @@ static bool write_command(struct fence_sender *sender, struct catalog_txn *txn,
             .id = news->id, .name = bytes_of_string(news->name), .state = news->state};
     }
     snprintf(actor, sizeof actor, "node/%016" PRIx64, sender->worker->self->id);
-    if (news->has_moved || catalog_level(txn) < LEVEL_RELEASES ||
+    if (news->has_moved || catalog_level(txn) < LEVEL_9 ||
         (is_stored && old_node_has_report(&stored))) {
         command_fence_end(periodic_command(propose), &propose->id, bytes_of_string(actor), news->id,
                           false);
@@ -292,7 +292,7 @@ static void tick(struct periodic *job)
     if (catalog_fence(&txn, &fence) && fence.n_targets > 0) {
         take_targets(sender, &txn, &fence);
     }
-    if (sender->own.size > 0 && catalog_level(&txn) >= LEVEL_RELEASES) {
+    if (sender->own.size > 0 && catalog_level(&txn) >= LEVEL_9) {
         take_own(sender, &txn);
     }
     catalog_read_end(&txn);

@@ -161,7 +161,7 @@ enum error survey_check_ready(const struct member_call *member, const struct mem
 {
     const char *obstacle = json_member_string(member->answer, "obstacle");
     /* No version before that of this level answers the survey. */
-    uint64_t level = (uint64_t)json_member_int(member->answer, "level", LEVEL_VERIFIED);
+    uint64_t level = (uint64_t)json_member_int(member->answer, "level", LEVEL_8);
 
     if (obstacle != NULL) {
         return fail(why, ERROR_CONFLICT, "%s could not restart in the new cluster: %.400s",

@@ -49,7 +49,7 @@ bool grace_is_short(struct worker *worker, struct catalog_txn *txn, struct bytes
 static bool may_be_released(struct catalog_txn *txn, struct bytes repository,
                             const struct digest *digest, uint64_t by_ms)
 {
-    return catalog_level(txn) >= LEVEL_RESILIENCE &&
+    return catalog_level(txn) >= LEVEL_10 &&
            (catalog_grace_is_of_deletion(txn, repository, digest) ||
             catalog_grace_until(txn, repository, digest) < stamp_now(txn, by_ms));
 }

@@ -174,7 +174,7 @@ static void batch_work_cb(struct pool_work *work)
 static bool is_object_enough(struct catalog_txn *txn, const struct promotion *promotion,
                              const struct promotion_item *item, const struct digest *digest)
 {
-    return catalog_level(txn) < LEVEL_VERIFIED ||
+    return catalog_level(txn) < LEVEL_8 ||
            (promotion_is(promotion, KIND_SYNC) && catalog_link(txn, item->target, digest) == OK);
 }
 
@@ -241,12 +241,12 @@ static void add_findings(struct pull_check *check, struct catalog_txn *txn,
     json_decref(found);
 }
 
-/* Below LEVEL_VERIFIED a commit cannot name the plan that was checked. If two nodes see a changed
+/* Below LEVEL_8 a commit cannot name the plan that was checked. If two nodes see a changed
  * plan, the first proposal stores it and the second commits it. */
 static bool may_commit(struct catalog_txn *txn, const struct evaluation *evaluation)
 {
     return evaluation->verdict == VERDICT_READY || evaluation->is_unconfirmed ||
-           (evaluation->verdict == VERDICT_CHANGED && catalog_level(txn) < LEVEL_VERIFIED);
+           (evaluation->verdict == VERDICT_CHANGED && catalog_level(txn) < LEVEL_8);
 }
 
 static const char *note_code(const struct pull_check *check)
@@ -379,8 +379,7 @@ bool pull_check_command(struct pull_check *check, struct bytes actor, struct buf
     }
     buffer_init(&note, PROMOTION_TEXT_MAX);
     describe(check, &note);
-    is_news = check->level >= LEVEL_VERIFIED &&
-              !bytes_equal_string(buffer_view(&note), check->note);
+    is_news = check->level >= LEVEL_8 && !bytes_equal_string(buffer_view(&note), check->note);
     if (is_news) {
         snprintf(check->note, sizeof check->note, BYTES_FMT, BYTES_ARG(buffer_view(&note)));
         command_promotion_note(out, &id, actor, promotion, note_code(check),

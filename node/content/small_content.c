@@ -30,7 +30,7 @@ static bool catalog_takes(struct catalog_txn *txn, struct bytes repository,
     struct blob_record blob;
 
     if ((catalog_blob(txn, digest, &blob) == OK && !blob.is_unfiled) ||
-        catalog_level(txn) < LEVEL_GUARANTEES || !catalog_unfiled_has_room(txn)) {
+        catalog_level(txn) < LEVEL_7 || !catalog_unfiled_has_room(txn)) {
         return false;
     }
     catalog_setting(txn, repository, &setting);

@@ -107,7 +107,7 @@ struct upload_id upload_id_make(struct worker *worker, struct bytes named, struc
 
     snprintf(digits, sizeof digits, "%08" PRIx32, now_s(worker));
     catalog_read(worker->catalog, &txn);
-    if (named.size > 0 && catalog_level(&txn) >= LEVEL_RELEASES &&
+    if (named.size > 0 && catalog_level(&txn) >= LEVEL_9 &&
         catalog_seal_secret(&txn, &secret) == OK && secret.size > 0) {
         memcpy(id.text + TIME_AT, digits, TIME_DIGITS);
         mac_digits(secret, bytes_of_string(id.text), named, actor, digits);
@@ -148,7 +148,7 @@ bool upload_id_may_have_moved(struct worker *worker, struct bytes uuid)
         return false;
     }
     catalog_read(worker->catalog, &txn);
-    can_ask = catalog_level(&txn) >= LEVEL_RELEASES;
+    can_ask = catalog_level(&txn) >= LEVEL_9;
     catalog_read_end(&txn);
     return can_ask;
 }

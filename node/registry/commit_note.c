@@ -86,8 +86,7 @@ static bool is_wanted(struct exchange *exchange, const struct digest *digest)
     bool is_wanted;
 
     catalog_read(exchange_worker(exchange)->catalog, &txn);
-    is_wanted = catalog_level(&txn) >= LEVEL_OPERATIONS &&
-                catalog_commit_of(&txn, digest, &commit) != OK;
+    is_wanted = catalog_level(&txn) >= LEVEL_6 && catalog_commit_of(&txn, digest, &commit) != OK;
     catalog_read_end(&txn);
     return is_wanted;
 }

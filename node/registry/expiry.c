@@ -66,7 +66,7 @@ void expiry_find(struct worker *worker, struct expiry *expiry, struct bytes repo
     expiry->in_ms = 0;
     expiry->cb = cb;
     catalog_read(worker->catalog, &txn);
-    if (catalog_level(&txn) >= LEVEL_OPERATIONS) {
+    if (catalog_level(&txn) >= LEVEL_6) {
         image = first_image_find(&txn, repository, manifest);
         expiry->in_ms = read_annotations(buffer_view(&manifest->annotations));
         expiry->in_ms = expiry->in_ms > 0 ? expiry->in_ms : read_annotations(image.annotations);

@@ -20,7 +20,7 @@ static bool cluster_keeps_dates(struct worker *worker)
     catalog_read(worker->catalog, &txn);
     level = catalog_level(&txn);
     catalog_read_end(&txn);
-    return level >= LEVEL_GUARANTEES;
+    return level >= LEVEL_7;
 }
 
 bool pushed_at_read(struct exchange *exchange, struct pushed_at *out)

@@ -171,7 +171,7 @@ static void tick(struct periodic *job)
     struct catalog_txn txn;
 
     catalog_read(migration->worker->catalog, &txn);
-    if (catalog_level(&txn) >= LEVEL_VERIFIED) {
+    if (catalog_level(&txn) >= LEVEL_8) {
         step = look_on(migration, &txn, periodic_leads(job));
     }
     catalog_read_end(&txn);

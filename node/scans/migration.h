@@ -1,7 +1,7 @@
 #ifndef NODE_SCANS_MIGRATION_H
 #define NODE_SCANS_MIGRATION_H
 
-/* Moves the findings and package names of results that were stored below LEVEL_VERIFIED out of the
+/* Moves the findings and package names of results that were stored below LEVEL_8 out of the
  * catalog, into blobs: one row at a time, on the leader, once the cluster has that level. */
 
 struct scan_migration;

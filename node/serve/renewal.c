@@ -388,7 +388,7 @@ static void tell(struct renewal *renewal, const struct consensus_status *log)
 
     snprintf(actor, sizeof actor, "node/%s", node->self.name);
     catalog_read(node->catalog, &txn);
-    is_known = cluster_cas_read(&txn, &cas) == OK && catalog_level(&txn) >= LEVEL_OPERATIONS &&
+    is_known = cluster_cas_read(&txn, &cas) == OK && catalog_level(&txn) >= LEVEL_6 &&
                catalog_member(&txn, node->self.id, &member) == OK;
     if (is_known) {
         own_certificates(node, &cas, &own);

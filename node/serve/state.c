@@ -220,7 +220,7 @@ static const char *told_address(struct node *node)
     catalog_read(node->catalog, &txn);
     level = catalog_level(&txn);
     catalog_read_end(&txn);
-    if (level < LEVEL_OPERATIONS) {
+    if (level < LEVEL_6) {
         return identity->raft_before;
     }
     /* Permanently: after a crash, the catalog does not know the level at first. */

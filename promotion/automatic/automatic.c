@@ -210,7 +210,7 @@ static bool is_later(const struct taking *taking, const struct automatic_trigger
 {
     struct catalog_txn *txn = taking->context->txn;
 
-    return catalog_level(txn) >= LEVEL_RELEASES &&
+    return catalog_level(txn) >= LEVEL_9 &&
            catalog_tag(txn, trigger->repository, trigger->tag, record) == OK &&
            record->time_ms > taking->time_ms;
 }
@@ -238,7 +238,7 @@ static void take_tag(struct taking *taking, const struct automatic_trigger *trig
     const char *code = "";
     enum error error;
 
-    if (attachment_tag_is(trigger->tag) && catalog_level(txn) >= LEVEL_GUARANTEES) {
+    if (attachment_tag_is(trigger->tag) && catalog_level(txn) >= LEVEL_7) {
         return; /* No request may set such a tag either: see promotion_request_check(). */
     }
     if (catalog_tag(txn, trigger->repository, trigger->tag, &record) != OK ||

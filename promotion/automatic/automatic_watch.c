@@ -46,7 +46,7 @@
  * Otherwise a later change could be taken first, and the stage would skip an earlier one.
  *
  * A pushed image may be the first part of an index (store/catalog/content/index_parts.h), so its
- * tag has to rest before it is taken. From LEVEL_RELEASES on, a pushed index rests too, and the
+ * tag has to rest before it is taken. From LEVEL_9 on, a pushed index rests too, and the
  * tags that an image gets meanwhile are added to the change, which also waits for their rest.
  * A stage takes its changes in order, so its later ones wait, too: they leave the list, and their
  * repositories count as changed in the next search. */
@@ -270,7 +270,7 @@ static uint64_t rest_end(const struct search *search, struct bytes tag, uint64_t
         return start_ms +
                (pipeline_tag_is_version(search->txn, pipeline, tag) ? VERSION_REST_MS : REST_MS);
     }
-    return catalog_level(search->txn) >= LEVEL_RELEASES &&
+    return catalog_level(search->txn) >= LEVEL_9 &&
                    catalog_tag_interval(search->txn, search->repository, tag, &interval) == OK &&
                    is_pushed_index(search, &interval)
                ? start_ms + REST_MS
@@ -346,7 +346,7 @@ static void add_tag(const struct search *search, struct bytes tag, uint64_t time
         return;
     }
     found->due_ms = rest_end(search, tag, time_ms);
-    if (found->due_ms != 0 && catalog_level(search->txn) >= LEVEL_RELEASES) {
+    if (found->due_ms != 0 && catalog_level(search->txn) >= LEVEL_9) {
         add_later_tags(search, tag, time_ms);
     }
 }

@@ -201,7 +201,7 @@ static bool needs_no_vote(struct catalog_txn *txn, const struct exception_record
                           const struct exception_record *before)
 {
     return accepts_no_more(after, before) &&
-           (catalog_level(txn) < LEVEL_RELEASES || bytes_equal(after->reason, before->reason));
+           (catalog_level(txn) < LEVEL_9 || bytes_equal(after->reason, before->reason));
 }
 
 static bool concerns_pipeline(const void *data, const struct pipeline *pipeline)

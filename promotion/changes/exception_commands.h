@@ -9,7 +9,7 @@
 
 /* The commands that change exceptions (store/catalog/scans/exceptions.h). A change that makes an
  * exception cover more, or last longer, is a pending change (promotion/changes/vote.h) for every
- * pipeline with a stage that its pattern can match. From LEVEL_RELEASES on, so is a new reason. All
+ * pipeline with a stage that its pattern can match. From LEVEL_9 on, so is a new reason. All
  * other changes take effect immediately, and withdraw a pending change of the same exception. */
 
 struct catalog_txn;

@@ -173,15 +173,15 @@ static enum error add_item(struct import *import, const struct import_tag *tag, 
                                     .tags = {{.name = bytes_of_string(tag->name)}},
                                     .n_tags = 1,
                                     .closure = closure};
-    return catalog_level(txn) < LEVEL_GUARANTEES
+    return catalog_level(txn) < LEVEL_7
                ? OK
                : closure_check_images(txn, item->source, item->target, &item->root, &closure, why);
 }
 
-/* Each tag with its digest; from LEVEL_GUARANTEES on with its closure, too: all that enters. */
+/* Each tag with its digest; from LEVEL_7 on with its closure, too: all that enters. */
 static void hash_plan(struct import *import)
 {
-    bool has_closures = catalog_level(import->context->txn) >= LEVEL_GUARANTEES;
+    bool has_closures = catalog_level(import->context->txn) >= LEVEL_7;
     struct hasher hasher;
 
     hasher_init(&hasher, DIGEST_SHA256);
@@ -297,7 +297,7 @@ static enum error check_content(struct import *import, struct reason *why)
 {
     struct gate_outcome check = {.result = GATE_PASS, .code = ""};
 
-    if (catalog_level(import->context->txn) < LEVEL_VERIFIED) {
+    if (catalog_level(import->context->txn) < LEVEL_8) {
         return OK;
     }
     storage_check(import->context->txn, &import->record, &check);

@@ -352,9 +352,9 @@ void apply_pipeline_decide(const struct command_context *context, struct unpacke
         return;
     }
     if (policy_change_find(context->txn, putting.name, context->now_ms, &change) != OK) {
-        (void)outcome_fail(
-            outcome, ERROR_NOT_FOUND, "no change of this pipeline waits: put one with caisson %s",
-            catalog_level(context->txn) >= LEVEL_GUARANTEES ? "apply" : "pipeline apply");
+        (void)outcome_fail(outcome, ERROR_NOT_FOUND,
+                           "no change of this pipeline waits: put one with caisson %s",
+                           catalog_level(context->txn) >= LEVEL_7 ? "apply" : "pipeline apply");
         return;
     }
     if (!digest_equal(&change.revision, &revision)) {

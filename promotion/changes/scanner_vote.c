@@ -48,7 +48,7 @@ bool scanner_change_read(enum command_kind kind, struct bytes body, struct scann
     *out = (struct scanner_change){.is_deletion = false};
     unpack_start(&in, body);
     if (kind == COMMAND_SCANNER_PUT) {
-        return scanner_put_read(&in, LEVEL_VERIFIED, &out->scanner, outcome);
+        return scanner_put_read(&in, LEVEL_8, &out->scanner, outcome);
     }
     unpack_array_of(&in, 2);
     out->scanner.name = unpack_string(&in, SIZE_MAX);
@@ -144,7 +144,7 @@ void scanner_apply(const struct command_context *context, enum command_kind kind
                                      .data = &changing};
     struct vote vote;
 
-    if (catalog_level(context->txn) < LEVEL_VERIFIED) {
+    if (catalog_level(context->txn) < LEVEL_8) {
         apply_by_store(context, kind, body, outcome);
         return;
     }

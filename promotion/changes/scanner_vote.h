@@ -6,7 +6,7 @@
 #include "store/catalog/scans/scanners.h"
 
 /* The commands of store/ that create, change or delete a scanner, as pending changes
- * (promotion/changes/vote.h). From LEVEL_VERIFIED on, they concern every pipeline that has the
+ * (promotion/changes/vote.h). From LEVEL_8 on, they concern every pipeline that has the
  * scanner among its keys. People agree to the whole command, so new settings of scanners need
  * nothing here.
  *

@@ -14,7 +14,7 @@
  *   4. the stage of the same name.
  *
  * If that stage has another name, it takes over the revisions, the holds and the open promotions.
- * Below LEVEL_RELEASES, a stage only continues under its name. */
+ * Below LEVEL_9, a stage only continues under its name. */
 
 struct catalog_txn;
 struct command_context;

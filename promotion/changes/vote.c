@@ -329,7 +329,7 @@ bool vote_passes(const struct command_context *context, const struct pending_cha
                                     .rights = context->rights,
                                     .time_ms = context->stamp_ms,
                                     .until_ms = UINT64_MAX}};
-    if (catalog_level(context->txn) < LEVEL_GUARANTEES) {
+    if (catalog_level(context->txn) < LEVEL_7) {
         return true;
     }
     if (pending->approved != NULL && !digest_equal(pending->approved, &pending->revision)) {

@@ -10,9 +10,9 @@
 
 #include <jansson.h>
 
-/* From LEVEL_GUARANTEES on, a pipeline's "changes" also guards its promotion-only stages against
+/* From LEVEL_7 on, a pipeline's "changes" also guards its promotion-only stages against
  * commands that fill or empty them without a gate: imports, retention settings, and the pipeline's
- * deletion; from LEVEL_VERIFIED on also against changes of its scanners, and against
+ * deletion; from LEVEL_8 on also against changes of its scanners, and against
  * exceptions. Such a command is a pending change. It waits like a new document, until the people of
  * every pipeline that it concerns have agreed:
  *

@@ -243,7 +243,7 @@ bool commit_order_find_first(struct catalog_txn *txn, const struct stage *stage,
     struct promotion last = {0}, next;
     size_t n = 1, first = 1;
 
-    if (catalog_level(txn) < LEVEL_RELEASES || stage->from == NULL) {
+    if (catalog_level(txn) < LEVEL_9 || stage->from == NULL) {
         return false;
     }
     snprintf(chain[0], sizeof chain[0], BYTES_FMT, BYTES_ARG(promotion->id));

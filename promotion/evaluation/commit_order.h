@@ -8,7 +8,7 @@
  *
  * The higher version goes first, or else the later request, provided that it covers all
  * repositories of the other and the other is no rollback. Otherwise the older request goes first.
- * A promotion that is not ready holds up nobody. There is no order below LEVEL_RELEASES. */
+ * A promotion that is not ready holds up nobody. There is no order below LEVEL_9. */
 
 struct stage;
 

@@ -24,7 +24,7 @@
 #include <stdlib.h>
 
 /* evidence.record: [pipeline, keys, subject, evidence, verifier, [fact], [[code, text]]]. From
- * LEVEL_RELEASES on, a list of signed results that only former keys verify may follow.
+ * LEVEL_9 on, a list of signed results that only former keys verify may follow.
  *
  *   evidence_wanted_find() --> a node verifies (node/promoter/verify.c) --> evidence.record
  *
@@ -108,7 +108,7 @@ void command_evidence_record(struct buffer *out, const struct command_id *id, st
     const struct evidence_facts *found = record->found;
     /* Earlier versions would take the fact of a failed summary for one that passed. */
     struct evidence_facts kept =
-        select_facts(found, record->level >= LEVEL_VERIFIED ? NULL : is_no_failure);
+        select_facts(found, record->level >= LEVEL_8 ? NULL : is_no_failure);
     struct evidence_facts former = select_facts(record->former, evidence_fact_is_signed_result);
     /* Reserve room for every fact without its details. */
     size_t needed = (kept.n_facts + former.n_facts) * FACT_RESERVED;
@@ -158,12 +158,12 @@ void command_subcharts_record(struct buffer *out, const struct command_id *id, s
                                                      .subject = *chart,
                                                      .evidence = *chart,
                                                      .found = &found,
-                                                     .level = LEVEL_RELEASES});
+                                                     .level = LEVEL_9});
 }
 
 unsigned evidence_record_level(void)
 {
-    return LEVEL_RELEASES; /* For the subcharts of a chart. */
+    return LEVEL_9; /* For the subcharts of a chart. */
 }
 
 /* --- applying --------------------------------------------------------------------------------- */
@@ -215,7 +215,7 @@ static void read_refusals(struct unpacker *body, struct recording *recording)
 static enum error read_recording(struct unpacker *body, unsigned level, struct recording *out)
 {
     struct unpacker head = *body;
-    bool has_former = level >= LEVEL_RELEASES && unpack_array(&head) == 8;
+    bool has_former = level >= LEVEL_9 && unpack_array(&head) == 8;
 
     unpack_array_of(body, has_former ? 8 : 7);
     out->pipeline = unpack_string(body, PIPELINE_NAME_MAX);
@@ -241,7 +241,7 @@ static enum error check_recording(struct catalog_txn *txn, const struct recordin
                                   struct reason *why)
 {
     const struct digest of_subcharts = subcharts_trust();
-    bool needs_keys = catalog_level(txn) < LEVEL_RELEASES ||
+    bool needs_keys = catalog_level(txn) < LEVEL_9 ||
                       !digest_equal(&recording->place.trust, &of_subcharts);
     struct pipeline *pipeline = NULL;
     struct blob_record blob;

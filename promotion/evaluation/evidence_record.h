@@ -17,7 +17,7 @@ struct finding_record {
     const struct evidence_facts *found;
     unsigned level; /* The cluster's feature level; 0: the first. */
     /* What its refused layers said when they were pushed (promotion/evaluation/keys_at_push.h).
-     * This needs LEVEL_RELEASES, and may be NULL. */
+     * This needs LEVEL_9, and may be NULL. */
     const struct evidence_facts *former;
 };
 

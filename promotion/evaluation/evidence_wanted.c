@@ -105,7 +105,7 @@ static bool may_judge_charts(struct catalog_txn *txn, const struct evaluation *e
     for (size_t i = 0; i < evaluation->n_gates; i++) {
         if (strcmp(evaluation->gates[i].type, gate_kind_chart_images.name) == 0 ||
             strcmp(evaluation->gates[i].type, gate_kind_any.name) == 0) {
-            return catalog_level(txn) >= LEVEL_RELEASES;
+            return catalog_level(txn) >= LEVEL_9;
         }
     }
     return false;

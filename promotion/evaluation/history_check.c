@@ -164,9 +164,9 @@ static void keep_finding(struct finding findings[NAMED_MAX + 1], size_t n,
 static bool applies(struct catalog_txn *txn, const struct stage *stage,
                     const struct promotion *promotion)
 {
-    return catalog_level(txn) >= LEVEL_RESILIENCE && promotion_is_release(promotion) &&
+    return catalog_level(txn) >= LEVEL_10 && promotion_is_release(promotion) &&
            (stage->is_forward_only || promotion->created_ms == 0 ||
-            promotion->created_ms >= catalog_level_since(txn, LEVEL_RESILIENCE));
+            promotion->created_ms >= catalog_level_since(txn, LEVEL_10));
 }
 
 bool history_check(struct catalog_txn *txn, const struct stage *stage,
@@ -200,7 +200,7 @@ bool history_check_foresee(struct catalog_txn *txn, const struct stage *stage,
 {
     struct finding finding = {.repository = item->target};
 
-    if (catalog_level(txn) < LEVEL_RESILIENCE) {
+    if (catalog_level(txn) < LEVEL_10) {
         return false;
     }
     precedent_find(txn, stage, item, &finding.precedent);

@@ -10,7 +10,7 @@
  * (promotion/releases/precedent.h). It warns. In a pipeline with forward_only, it fails if the plan
  * goes backward, and can then be overridden like a gate.
  *
- * It judges manual and automatic promotions from LEVEL_RESILIENCE on. Commits and the audit trail
+ * It judges manual and automatic promotions from LEVEL_10 on. Commits and the audit trail
  * store its texts, so never reword them in place (promotion/gates/gate_kind.h). In all functions,
  * the promotion is planned or loaded, and leads to the stage. */
 

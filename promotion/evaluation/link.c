@@ -54,7 +54,7 @@ enum error stage_admit(struct catalog_txn *txn, const struct stage *stage,
     const char *code;
     enum error error;
 
-    if (catalog_level(txn) < LEVEL_GUARANTEES) {
+    if (catalog_level(txn) < LEVEL_7) {
         return OK;
     }
     for (size_t i = 0; i < promotion_size(promotion); i++) {

@@ -15,7 +15,7 @@ struct promotion;
 struct stage;
 
 /* May the planned items enter the stage at now_ms? ERROR_GATE: a freeze or a quarantine stops them;
- * otherwise the errors of stage_tags_check() and read_only_refuse(). Below LEVEL_GUARANTEES, all
+ * otherwise the errors of stage_tags_check() and read_only_refuse(). Below LEVEL_7, all
  * may. */
 enum error stage_admit(struct catalog_txn *txn, const struct stage *stage,
                        const struct promotion *promotion, uint64_t now_ms,

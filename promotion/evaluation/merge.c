@@ -153,7 +153,7 @@ enum error merge_admit(struct catalog_txn *txn, const struct promotion *promotio
     struct pipeline *pipeline = NULL;
     enum error error;
 
-    if (catalog_level(txn) < LEVEL_GUARANTEES) {
+    if (catalog_level(txn) < LEVEL_7) {
         return OK;
     }
     error = policy_load(txn, promotion->pipeline, &pipeline, why);

@@ -47,7 +47,7 @@ bool overtaken_check_fails(struct catalog_txn *txn, const struct stage *stage,
     /* A promotion that is only planned has no time yet. */
     if (promotion->created_ms == 0 ||
         stamp_age(txn, promotion->created_ms, now_ms) < OVERTAKEN_MS ||
-        !promotion_is_release(promotion) || catalog_level(txn) < LEVEL_RELEASES) {
+        !promotion_is_release(promotion) || catalog_level(txn) < LEVEL_9) {
         return false;
     }
     for (size_t i = promotion->n_items; i-- > 0;) {

@@ -75,7 +75,7 @@ static bool would_lift_withdrawal(struct catalog_txn *txn, const struct promotio
     /* An upgrade must not end a request that was still valid after an earlier rollback. */
     if (!withdrawal_is_in_force(&withdrawal) || is_requested_after(promotion, withdrawal.time_ms) ||
         (promotion_is(promotion, KIND_PROMOTE) &&
-         withdrawal.time_ms < catalog_level_since(txn, LEVEL_RELEASES))) {
+         withdrawal.time_ms < catalog_level_since(txn, LEVEL_9))) {
         return false;
     }
     digest_format(&item->root, digest);
@@ -107,7 +107,7 @@ static bool has_undone_tag(struct catalog_txn *txn, const struct promotion *prom
 bool release_check_fails(struct catalog_txn *txn, const struct promotion *promotion,
                          struct gate_outcome *out)
 {
-    if (catalog_level(txn) < LEVEL_RELEASES || promotion_is(promotion, KIND_SYNC)) {
+    if (catalog_level(txn) < LEVEL_9 || promotion_is(promotion, KIND_SYNC)) {
         return false;
     }
     for (size_t i = 0; i < promotion_size(promotion); i++) {

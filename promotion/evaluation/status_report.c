@@ -60,7 +60,7 @@ static void save_status(const struct command_context *context, const struct dige
     /* A gate that no longer lists the reporter ignores the new report, so it still needs the last
      * one unless that was a success. */
     if (last.context.size > 0 && last.state != STATUS_SUCCESS &&
-        catalog_level(context->txn) >= LEVEL_RELEASES && has_lost_trust(context->txn, &last)) {
+        catalog_level(context->txn) >= LEVEL_9 && has_lost_trust(context->txn, &last)) {
         status_save(context->txn, digest, &last, true);
     }
     status_save(context->txn, digest, status, false);
@@ -87,7 +87,7 @@ void apply_status_put(const struct command_context *context, struct unpacker *bo
                       struct outcome *outcome)
 {
     size_t n = unpack_array(body);
-    bool has_repository = n == 7 && catalog_level(context->txn) >= LEVEL_RELEASES;
+    bool has_repository = n == 7 && catalog_level(context->txn) >= LEVEL_9;
     struct status_record status = {0};
     struct buffer memory = {0};
     struct bytes repository;

@@ -59,7 +59,7 @@ static struct target_rule rule_of(struct catalog_txn *txn, const struct promotio
     struct replication_setting setting;
     struct placement placement;
 
-    if (!rule.has_bucket || catalog_level(txn) < LEVEL_VERIFIED) {
+    if (!rule.has_bucket || catalog_level(txn) < LEVEL_8) {
         return rule;
     }
     catalog_setting(txn, item->target, &setting);
@@ -84,7 +84,7 @@ static struct need need_of(struct catalog_txn *txn, const struct target_rule *ru
     }
     need.copies = catalog_durable_copies(txn, &need.blob);
     need.is_in_bucket = rule->has_bucket && need.blob.has_object;
-    if (need.is_in_bucket && catalog_level(txn) < LEVEL_VERIFIED) {
+    if (need.is_in_bucket && catalog_level(txn) < LEVEL_8) {
         need.copies += 2;
     } else if (need.is_in_bucket) {
         /* A sync moves no tag, so what the target already has may stay where it is. */
@@ -113,7 +113,7 @@ struct tally {
 static void tally_item(struct catalog_txn *txn, const struct target_rule *rule, struct tally *tally)
 {
     const struct closure *closure = &rule->item->closure;
-    bool is_verified = catalog_level(txn) >= LEVEL_VERIFIED;
+    bool is_verified = catalog_level(txn) >= LEVEL_8;
 
     for (size_t i = 0; i < closure->n; i++) {
         struct need need = need_of(txn, rule, &closure->entries[i].digest);
@@ -226,7 +226,7 @@ json_t *storage_kept_findings(struct catalog_txn *txn, const struct promotion *p
     json_t *entries = NULL, *found;
     struct reason why;
 
-    if (catalog_level(txn) >= LEVEL_VERIFIED &&
+    if (catalog_level(txn) >= LEVEL_8 &&
         policy_load(txn, promotion->pipeline, &pipeline, &why) == OK) {
         const struct stage *stage = pipeline_stage(pipeline, promotion->to);
 
@@ -300,7 +300,7 @@ void storage_conclude(struct catalog_txn *txn, const struct promotion *promotion
         wait_for_confirmation(promotion, evaluation);
         return;
     }
-    if (catalog_level(txn) < LEVEL_VERIFIED || !catalog_has_bucket(txn)) {
+    if (catalog_level(txn) < LEVEL_8 || !catalog_has_bucket(txn)) {
         return;
     }
     has_reservations = catalog_has_reservations(txn, promotion->id);

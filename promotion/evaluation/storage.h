@@ -10,7 +10,7 @@
 /* The check that the images of a promotion can be pulled, and are stored as their targets require.
  * Every promotion has it, under the name "replicated", and nobody can override it.
  *
- * From LEVEL_VERIFIED on, the record of an object in the bucket counts as no copy, because the
+ * From LEVEL_8 on, the record of an object in the bucket counts as no copy, because the
  * object may be gone or out of reach. An open promotion reserves such content
  * (store/catalog/content/wanted_copies.h). The repair of the nodes then fetches it, which checks
  * its digest, and no cache drops it. The reservations last until the promotion ends or a gate

@@ -35,7 +35,7 @@ bool evidence_fact_holds(const struct evidence_fact *fact, const struct digest *
 
 /* True for a verification summary that does not say PASSED. Such a fact only revokes earlier
  * summaries of its verifier, or of all if it names none. For all else it is a refusal with the code
- * and text above, and below LEVEL_VERIFIED it is also stored as one. */
+ * and text above, and below LEVEL_8 it is also stored as one. */
 bool evidence_fact_is_failure(const struct evidence_fact *fact);
 
 bool evidence_fact_matches(const struct evidence_fact *fact, const struct evidence_filter *filter);

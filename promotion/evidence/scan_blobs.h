@@ -10,7 +10,7 @@
  * summary that its row keeps. Images with equal results share the blobs. Any thread.
  *
  *   the findings  JSON: the details of a report (report.c) without "time" and "dbTime". All lists
- *                 are whole, unless the result was stored below LEVEL_VERIFIED and has "truncated".
+ *                 are whole, unless the result was stored below LEVEL_8 and has "truncated".
  *   the names     Text: the installed packages, as described in scan_result.h.
  *   the summary   JSON: the details with a number in place of each list of vulnerabilities, and
  *                 without "aliases", "versions", "fixes", "unnamed" and "arch". */

@@ -58,9 +58,9 @@ extern const char *const trust_members[];
 enum error trust_check(const json_t *document, const char *place, struct reason *why) MUST_USE;
 /* True if a pipeline has any of the members. */
 bool trust_is_in(const json_t *pipeline);
-/* True if a root is a trustedRoot, which needs LEVEL_GUARANTEES. document may be NULL. */
+/* True if a root is a trustedRoot, which needs LEVEL_7. document may be NULL. */
 bool trust_has_trusted_root(const json_t *document);
-/* True if a key stands for a scanner, which needs LEVEL_GUARANTEES. document may be NULL. */
+/* True if a key stands for a scanner, which needs LEVEL_7. document may be NULL. */
 bool trust_has_scanner(const json_t *document);
 /* The name of the scanner that the key with this id stands for, borrowed; NULL: none. */
 const char *trust_scanner(const json_t *document, const char *id);

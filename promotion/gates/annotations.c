@@ -68,7 +68,7 @@ struct annotations_walk {
     const struct promotion_item *item;
     struct gate_outcome *out;
     bool asks_images;       /* The images of an index are checked, too. */
-    bool doubts_unreadable; /* The cluster has LEVEL_VERIFIED. */
+    bool doubts_unreadable; /* The cluster has LEVEL_8. */
     json_t *lacking; /* Required key -> a sentence about an image (or the root) without it. */
     json_t *of_root; /* The annotations of the root. */
     size_t n_images;
@@ -196,13 +196,13 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
 
     for (i = 0; i < input->promotion->n_items && out->result == GATE_PASS; i++) {
         const struct promotion_item *item = &input->promotion->items[i];
-        struct annotations_walk walk = {
-            .settings = input->gate->settings,
-            .item = item,
-            .out = out,
-            .asks_images = catalog_level(input->txn) >= IMAGE_PARTS_LEVEL,
-            .doubts_unreadable = catalog_level(input->txn) >= LEVEL_VERIFIED,
-            .lacking = json_object()};
+        struct annotations_walk walk = {.settings = input->gate->settings,
+                                        .item = item,
+                                        .out = out,
+                                        .asks_images = catalog_level(input->txn) >=
+                                                       IMAGE_PARTS_LEVEL,
+                                        .doubts_unreadable = catalog_level(input->txn) >= LEVEL_8,
+                                        .lacking = json_object()};
         bool is_whole = image_walk(input->txn, item->source, &item->root, visit_manifest, &walk);
 
         check_required(&walk);

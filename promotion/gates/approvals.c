@@ -100,7 +100,7 @@ static enum error parse_distinct(const struct gate_document *document, struct ga
 
     out->says_distinct = json_object_get(document->object, "distinct") != NULL;
     if (out->says_distinct) {
-        gate->level = LEVEL_GUARANTEES;
+        gate->level = LEVEL_7;
     }
     if (error == OK && out->is_distinct && !can_be_distinct(out)) {
         return fail(
@@ -330,7 +330,7 @@ static void describe_void(const struct gate_input *input, char *text, size_t siz
     if (last == NULL) {
         return;
     }
-    if (catalog_level(input->txn) >= LEVEL_VERIFIED) {
+    if (catalog_level(input->txn) >= LEVEL_8) {
         if (policy_find(input->txn, promotion->pipeline, &policy) == OK &&
             policy.time_ms > last->time_ms) {
             snprintf(change, sizeof change, "the pipeline was changed by %.*s",

@@ -29,7 +29,7 @@
 
 /* "chart-images": each image that a Helm chart declares is in the target stage, or in the same
  * promotion. Charts declare images in annotations of Chart.yaml, which Helm copies into the
- * manifest from version 3.12 on. From LEVEL_RELEASES on, its subcharts must declare theirs, too.
+ * manifest from version 3.12 on. From LEVEL_9 on, its subcharts must declare theirs, too.
  *
  * Readers of a promotion may lack permission for the repositories of those images. So a text quotes
  * only the chart, and names the chart's repository, by which it is hidden together with the chart.
@@ -495,7 +495,7 @@ static void visit_manifest(void *data, const struct image_manifest *manifest)
         return;
     }
     check_chart(walk, manifest->record->annotations);
-    if (walk->out->result != GATE_FAIL && catalog_level(walk->input->txn) >= LEVEL_RELEASES) {
+    if (walk->out->result != GATE_FAIL && catalog_level(walk->input->txn) >= LEVEL_9) {
         check_subcharts(walk, manifest);
     }
 }
@@ -554,7 +554,7 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
 static const char *const members[] = {"registries", "external", "allowEmpty", NULL};
 
 const struct gate_kind gate_kind_chart_images = {.name = "chart-images",
-                                                 .level = LEVEL_VERIFIED,
+                                                 .level = LEVEL_8,
                                                  .members = members,
                                                  .sees_all_kinds = true,
                                                  .parse = parse,

@@ -20,7 +20,7 @@
 /* "drill": the cluster recently passed its failover drills. For each of "kinds", the newest stored
  * drill of that kind is not older than maxAge (log time), lost nothing, read no stale data, met its
  * own limits, and had a write gap of at most maxWriteGap. Only the newest counts: a failed drill
- * cancels an earlier success. From LEVEL_VERIFIED on, it must also have observed its faults, and
+ * cancels an earlier success. From LEVEL_8 on, it must also have observed its faults, and
  * only drills of this cluster count, not those that came with a backup or a recovery. */
 
 #define STANDBY_DRILL "standby"
@@ -35,16 +35,9 @@ static const struct known_kind {
     const char *name;
     unsigned level;
 } known_kinds[] = {
-    {"handover", 0},
-    {"kill-leader", 0},
-    {"pause", 0},
-    {"partition", 0},
-    {"full-disk", 0},
-    {"hang-disk", LEVEL_VERIFIED},
-    {"zone", LEVEL_VERIFIED},
-    {"rolling-restart", 0},
-    {STANDBY_DRILL, LEVEL_VERIFIED},
-    {"switch-over", LEVEL_VERIFIED},
+    {"handover", 0},          {"kill-leader", 0},       {"pause", 0},      {"partition", 0},
+    {"full-disk", 0},         {"hang-disk", LEVEL_8},   {"zone", LEVEL_8}, {"rolling-restart", 0},
+    {STANDBY_DRILL, LEVEL_8}, {"switch-over", LEVEL_8},
 };
 
 #define KNOWN_KINDS (sizeof known_kinds / sizeof known_kinds[0])
@@ -78,12 +71,12 @@ static enum error check_kinds(const json_t *kinds, const struct gate_document *d
         const struct known_kind *known = find_kind(name, document->level);
 
         if (known == NULL) {
-            return fail(
-                why, ERROR_INVALID,
-                "%s: unknown kind of drill \"%.40s\"; the kinds are handover, kill-leader, "
-                "pause, partition, full-disk%s and rolling-restart",
-                place, name == NULL ? "?" : name,
-                document->level >= LEVEL_VERIFIED ? ", hang-disk, zone, standby, switch-over" : "");
+            return fail(why, ERROR_INVALID,
+                        "%s: unknown kind of drill \"%.40s\"; the kinds are handover, kill-leader, "
+                        "pause, partition, full-disk%s and rolling-restart",
+                        place, name == NULL ? "?" : name,
+                        document->level >= LEVEL_8 ? ", hang-disk, zone, standby, switch-over"
+                                                   : "");
         }
         gate->level = known->level > gate->level ? known->level : gate->level;
     }
@@ -192,9 +185,8 @@ static void decide_kind(const struct gate_input *input, const char *kind, struct
     struct newest newest = find_newest(input->txn, kind, false);
     /* The drills of the former cluster count for a rollback, which cannot wait for a new one. */
     bool takes_any = promotion_is(input->promotion, KIND_ROLLBACK) &&
-                     catalog_level(input->txn) >= LEVEL_RELEASES;
-    bool is_foreign = newest.is_found && !takes_any &&
-                      catalog_level(input->txn) >= LEVEL_VERIFIED &&
+                     catalog_level(input->txn) >= LEVEL_9;
+    bool is_foreign = newest.is_found && !takes_any && catalog_level(input->txn) >= LEVEL_8 &&
                       !ran_here(input->txn, &newest.record, kind);
     char age[DURATION_TEXT_MAX], limit[DURATION_TEXT_MAX];
     uint64_t age_ms;
@@ -226,7 +218,7 @@ static void decide_kind(const struct gate_input *input, const char *kind, struct
         snprintf(out->text, sizeof out->text,
                  "the last drill of kind %s (%.*s, %s ago) was not passed", kind,
                  BYTES_ARG(newest.record.id), age);
-    } else if (catalog_level(input->txn) >= LEVEL_VERIFIED && !drill_is_proven(&newest.record)) {
+    } else if (catalog_level(input->txn) >= LEVEL_8 && !drill_is_proven(&newest.record)) {
         gate_refuse(out, GATE_FAIL, "DRILL_UNPROVEN");
         snprintf(out->text, sizeof out->text,
                  "the last drill of kind %s (%.*s) does not prove that its fault happened: an "
@@ -278,7 +270,7 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
         }
     }
     duration_format(settings->max_age_ms, limit);
-    if (catalog_level(input->txn) >= LEVEL_VERIFIED) {
+    if (catalog_level(input->txn) >= LEVEL_8) {
         name_kinds(settings->kinds, limit, out);
         return;
     }

@@ -273,8 +273,7 @@ static uint64_t pushed_time(const struct evidence_case *one, const struct eviden
 uint64_t evidence_credible_time(const struct evidence_case *one, const struct evidence_fact *fact,
                                 uint64_t stated_ms)
 {
-    uint64_t pushed_ms = catalog_level(one->input->txn) >= LEVEL_VERIFIED ? pushed_time(one, fact)
-                                                                          : 0;
+    uint64_t pushed_ms = catalog_level(one->input->txn) >= LEVEL_8 ? pushed_time(one, fact) : 0;
 
     return pushed_ms != 0 && pushed_ms < stated_ms ? pushed_ms : stated_ms;
 }

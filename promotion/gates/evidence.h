@@ -104,7 +104,7 @@ void evidence_signer_of(const struct evidence_fact *fact, const json_t *details,
 size_t evidence_signers(const struct evidence_case *one);
 /* Cite the kept evidence in the outcome. */
 void evidence_cite(struct evidence_case *one);
-/* A time that the fact states, or from LEVEL_VERIFIED on that of its first push if that is earlier:
+/* A time that the fact states, or from LEVEL_8 on that of its first push if that is earlier:
  * a signer's wrong clock must not keep evidence fresh, or newer than all that follows. */
 uint64_t evidence_credible_time(const struct evidence_case *one, const struct evidence_fact *fact,
                                 uint64_t stated_ms);

@@ -31,7 +31,7 @@ const char *gate_words(struct catalog_txn *txn, const struct promotion *promotio
 
 bool gate_abridges(struct catalog_txn *txn)
 {
-    return catalog_level(txn) < LEVEL_GUARANTEES;
+    return catalog_level(txn) < LEVEL_7;
 }
 
 int gate_width(const struct gate_outcome *out, int before)

@@ -20,7 +20,7 @@ bool gate_has_new_texts(struct catalog_txn *txn, const struct promotion *promoti
 const char *gate_words(struct catalog_txn *txn, const struct promotion *promotion, size_t n,
                        const char *one, const char *many);
 
-/* Below LEVEL_GUARANTEES, texts and the names in them are cut to fixed lengths, as members of older
+/* Below LEVEL_7, texts and the names in them are cut to fixed lengths, as members of older
  * versions cut them. From then on they are whole. */
 bool gate_abridges(struct catalog_txn *txn);
 /* The precision for "%.*s": before if the outcome is abridged, otherwise all that can fit. */

@@ -122,7 +122,7 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
 }
 
 const struct gate_kind gate_kind_origin = {.name = "origin",
-                                           .level = LEVEL_PEOPLE,
+                                           .level = LEVEL_4,
                                            .members = origin_part_names,
                                            .parse = parse,
                                            .decide = decide};

@@ -36,12 +36,12 @@ static uint64_t end_of(uint64_t time_ms, uint64_t max_age_ms)
     return max_age_ms > 0 ? time_ms + max_age_ms : UINT64_MAX;
 }
 
-/* From LEVEL_VERIFIED on, a result has to be of the newest database, and that of a limited age. */
+/* From LEVEL_8 on, a result has to be of the newest database, and that of a limited age. */
 static void set_database_limits(const struct gate_input *input,
                                 const struct scanner_record *scanner, struct registry_scan *out)
 {
     const struct vulnerabilities_settings *settings = input->gate->settings;
-    bool is_verified = catalog_level(input->txn) >= LEVEL_VERIFIED;
+    bool is_verified = catalog_level(input->txn) >= LEVEL_8;
 
     out->db_max_age_ms = settings->db_max_age_ms == 0 && is_verified ? scanner->database_max_age_ms
                                                                      : settings->db_max_age_ms;
@@ -61,7 +61,7 @@ static bool may_learn_gaps(const struct gate_input *input, const struct kept_res
     json_t *details = NULL;
 
     if (input->promotion->id.size > 0 && result->time_ms >= input->promotion->created_ms &&
-        result->time_ms >= catalog_level_since(input->txn, LEVEL_VERIFIED)) {
+        result->time_ms >= catalog_level_since(input->txn, LEVEL_8)) {
         return false;
     }
     if (json_parse(result->details, EVIDENCE_PACKAGES_MAX, &details, NULL) != OK) {
@@ -93,7 +93,7 @@ static bool is_current(const struct gate_input *input, const struct scanner_reco
         scan->ends_ms = stamp_time(input->txn, scanner->lists_from_ms);
     } else if (may_learn_gaps(input, result)) {
         scan->need = NEED_GAPS;
-        scan->ends_ms = stamp_time(input->txn, catalog_level_since(input->txn, LEVEL_VERIFIED));
+        scan->ends_ms = stamp_time(input->txn, catalog_level_since(input->txn, LEVEL_8));
     } else {
         return true;
     }
@@ -143,7 +143,7 @@ void registry_scan_find(const struct gate_input *input, const char *scanner,
         out->state = REGISTRY_NOT_COVERED;
     } else if (catalog_manifest(input->txn, repository, digest, &manifest) != OK ||
                !manifest_is_runnable(&manifest)) {
-        out->state = catalog_level(input->txn) >= LEVEL_VERIFIED &&
+        out->state = catalog_level(input->txn) >= LEVEL_8 &&
                              scope_may_be_image(input->txn, repository, digest)
                          ? REGISTRY_UNREADABLE
                          : REGISTRY_NO_IMAGE;
@@ -275,7 +275,7 @@ static uint64_t waits_since(const struct gate_input *input, const struct registr
     return scan->ends_ms > since_ms ? scan->ends_ms : since_ms;
 }
 
-/* From LEVEL_VERIFIED on, the full results of a vulnerability scan are stored as blobs. If those
+/* From LEVEL_8 on, the full results of a vulnerability scan are stored as blobs. If those
  * blobs are lost, catalog_scan() leaves the result out, and the "vulnerabilities" gate waits for a
  * new scan. */
 static bool has_lost_result(const struct evidence_case *one, const char *scanner)
@@ -374,7 +374,7 @@ bool registry_scans_lack(struct evidence_case *one, const struct registry_tally 
         one->is_bare = true;
         evidence_fail(
             one, "SCAN_EMPTY",
-            catalog_level(one->input->txn) >= LEVEL_VERIFIED
+            catalog_level(one->input->txn) >= LEVEL_8
                 ? "add applies_to: [image] to the gate, so that it leaves out charts and other data"
                 : "let onMissing pass charts and other data",
             "it is no image that runs, so no scanner looks at it");

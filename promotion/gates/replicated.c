@@ -73,7 +73,7 @@ static enum error parse_sites(const struct gate_document *document, struct gate 
     if (sites == NULL) {
         return OK;
     }
-    gate->level = LEVEL_VERIFIED;
+    gate->level = LEVEL_8;
     settings->nodes = 1;
     settings->is_for_all_sites = bytes_equal_string(json_bytes(sites), "all");
     if (!settings->is_for_all_sites &&
@@ -307,7 +307,7 @@ static void decide_as_set(const struct gate_input *input, struct gate_outcome *o
     snprintf(out->text, sizeof out->text, "%zu of %zu digests are on fewer than %u nodes: %.19s",
              count.lacking, count.digests, (unsigned)settings->nodes, digest);
     snprintf(out->next, sizeof out->next, "%s",
-             count.cold > 0 && catalog_level(input->txn) < LEVEL_VERIFIED
+             count.cold > 0 && catalog_level(input->txn) < LEVEL_8
                  ? "this gate counts disks, not the bucket: give the source `--store "
                    "both` with `caisson replication`"
                  : "they are copied by themselves while that many nodes are up; see "
@@ -345,8 +345,7 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
     struct gate gate = *input->gate;
     struct gate_input fitted = *input;
 
-    if (promotion_is(input->promotion, KIND_ROLLBACK) &&
-        catalog_level(input->txn) >= LEVEL_RELEASES) {
+    if (promotion_is(input->promotion, KIND_ROLLBACK) && catalog_level(input->txn) >= LEVEL_9) {
         fit_to_cluster(input->txn, &settings);
     }
     gate.settings = &settings;

@@ -163,7 +163,7 @@ static bool is_sbom(const struct evidence_case *one, const struct evidence_fact 
     }
     details = fact_details(one, fact);
     /* If an SBOM was too long to store, only the type of its statement tells the format. */
-    is_one = details == NULL && catalog_level(one->input->txn) < LEVEL_VERIFIED;
+    is_one = details == NULL && catalog_level(one->input->txn) < LEVEL_8;
     json_array_foreach(settings->formats, i, wanted)
     {
         is_one = is_one ||

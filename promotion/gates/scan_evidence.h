@@ -5,7 +5,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* What the gate "vulnerabilities" relied on for each image and platform, from LEVEL_VERIFIED on.
+/* What the gate "vulnerabilities" relied on for each image and platform, from LEVEL_8 on.
  * The gate sums it up in its sentence, and a commit keeps it (promotion/record/kept_scans.h).
  * docs/reference/promotions.md describes the entries. Private to promotion/. */
 

@@ -18,7 +18,7 @@ struct refused_gaps {
     char text[SCAN_GAP_TEXT_MAX + 1]; /* The sentence about the first of them. */
 };
 
-/* Find the gaps in the details of a result that the gate does not allow. Below LEVEL_VERIFIED there
+/* Find the gaps in the details of a result that the gate does not allow. Below LEVEL_8 there
  * are none. */
 void scan_incomplete_find(const struct gate_input *input, const json_t *details,
                           bool is_of_registry, struct refused_gaps *out);

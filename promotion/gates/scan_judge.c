@@ -97,7 +97,7 @@ static void start(struct judging *judging, const struct evidence_case *one, cons
     json_array_foreach(settings->deny, i, name)
     {
         struct bytes text = bytes_of_string(json_string_value(name));
-        char *id = bytes_to_string(level >= LEVEL_VERIFIED ? bytes_trim(text) : text);
+        char *id = bytes_to_string(level >= LEVEL_8 ? bytes_trim(text) : text);
 
         add_key(judging, judging->denied, id);
         free(id);

@@ -55,7 +55,7 @@ enum error scope_parse(const struct gate_document *document, struct gate *gate, 
     for (size_t i = 0; i < gate->n_parts; i++) {
         gate->parts[i].applies_to = gate->applies_to;
     }
-    gate->level = gate->level > LEVEL_VERIFIED ? gate->level : LEVEL_VERIFIED;
+    gate->level = gate->level > LEVEL_8 ? gate->level : LEVEL_8;
     return error;
 }
 

@@ -166,7 +166,7 @@ static void check_disguise(const struct shape_walk *walk, const struct manifest_
 {
     const json_t *types = walk->settings->artifact_types;
 
-    if (types == NULL || walk->level < LEVEL_VERIFIED) {
+    if (types == NULL || walk->level < LEVEL_8) {
         return;
     }
     if (artifact_is_taken_as(record, BYTES_LITERAL(ARTIFACT_CHART))) {
@@ -193,8 +193,7 @@ static uint64_t required_as(const struct shape_walk *walk, struct bytes platform
     for (size_t i = 0; i < json_array_size(required); i++) {
         struct bytes one = bytes_of_string(json_string_value(json_array_get(required, i)));
 
-        if (walk->level >= LEVEL_GUARANTEES ? platform_same(one, platform)
-                                            : bytes_equal(one, platform)) {
+        if (walk->level >= LEVEL_7 ? platform_same(one, platform) : bytes_equal(one, platform)) {
             bits |= UINT64_C(1) << i;
         }
     }
@@ -350,7 +349,7 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
         struct shape_visit visit = {input, &walk};
 
         if (!image_walk(input->txn, item->source, &item->root, visit_manifest, &visit) ||
-            (walk.n_images == 0 && walk.level >= LEVEL_VERIFIED)) {
+            (walk.n_images == 0 && walk.level >= LEVEL_8)) {
             refuse(&walk, "IMAGE_INCOMPLETE", "is not there as a whole", "push it again");
         }
     }

@@ -22,12 +22,12 @@ struct size_settings {
     uint64_t max_growth;           /* Percent; UINT64_MAX: any. */
 };
 
-/* Bare numbers and spaces are known from LEVEL_GUARANTEES on. */
+/* Bare numbers and spaces are known from LEVEL_7 on. */
 static enum error parse_size(const struct gate_document *document, const char *key, uint64_t *size,
                              struct reason *why)
 {
     const uint64_t most = (uint64_t)1 << 53;
-    bool is_first = document->level < LEVEL_GUARANTEES;
+    bool is_first = document->level < LEVEL_7;
     const char *text = NULL;
     enum error error;
 
@@ -130,7 +130,7 @@ static void check_growth(const struct gate_input *input, const struct promotion_
         }
         /* A partial walk gives a lower bound, which makes the comparison stricter. */
         if (!image_walk(input->txn, item->target, &item->tags[i].expect, measure, &current) &&
-            catalog_level(input->txn) < LEVEL_VERIFIED) {
+            catalog_level(input->txn) < LEVEL_8) {
             continue;
         }
         if (size > current.image &&

@@ -112,7 +112,7 @@ static bool count_from_readmission(const struct gate_input *input, const struct 
     struct withdrawal withdrawal;
     char digest[DIGEST_TEXT_MAX];
 
-    if (catalog_level(input->txn) < LEVEL_RELEASES || !comes_from_source(input->promotion)) {
+    if (catalog_level(input->txn) < LEVEL_9 || !comes_from_source(input->promotion)) {
         return true;
     }
     withdrawal = withdrawal_find(input->txn, repository, &item->root);

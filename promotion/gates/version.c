@@ -33,8 +33,8 @@ struct version_settings {
 
 static enum error parse(const struct gate_document *document, struct gate *gate, struct reason *why)
 {
-    const char *const schemes[] = {"semver", "numbers",
-                                   document->level >= LEVEL_GUARANTEES ? "any" : NULL, NULL};
+    const char *const schemes[] = {"semver", "numbers", document->level >= LEVEL_7 ? "any" : NULL,
+                                   NULL};
     static const char *const lines[] = {"major", "minor", NULL};
     struct version_settings *settings = gate->settings = memory_zero(sizeof *settings);
     size_t line = 0;
@@ -43,11 +43,11 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
     settings->scheme = VERSION_SEMVER;
     error = document_choice(document->object, document->place, "scheme", schemes, &settings->scheme,
                             why);
-    gate->level = settings->scheme == SCHEME_ANY ? LEVEL_GUARANTEES : 0;
+    gate->level = settings->scheme == SCHEME_ANY ? LEVEL_7 : 0;
     if (error == OK && json_object_get(document->object, "line") != NULL) {
         error = document_choice(document->object, document->place, "line", lines, &line, why);
         settings->line_parts = line + 1;
-        gate->level = LEVEL_VERIFIED;
+        gate->level = LEVEL_8;
     }
     return error;
 }
@@ -67,10 +67,8 @@ static size_t read_tag(const struct gate_input *input, struct bytes tag, struct 
     if (!tag_version(input->txn, (enum version_scheme)settings->scheme, tag, out)) {
         return 0;
     }
-    return out->n == 1 && !version_parse(tag, &clear) &&
-                   catalog_level(input->txn) >= LEVEL_GUARANTEES
-               ? 1
-               : 2;
+    return out->n == 1 && !version_parse(tag, &clear) && catalog_level(input->txn) >= LEVEL_7 ? 1
+                                                                                              : 2;
 }
 
 /* A missing number is 0, as in version_compare(). */
@@ -114,8 +112,7 @@ static void decide_repeated(const struct gate_input *input, const struct promoti
     enum release_state state;
     struct releases releases;
 
-    if (catalog_level(input->txn) < LEVEL_RESILIENCE ||
-        promotion_is(input->promotion, KIND_ROLLBACK)) {
+    if (catalog_level(input->txn) < LEVEL_10 || promotion_is(input->promotion, KIND_ROLLBACK)) {
         return;
     }
     releases_open(input->txn, input->stage, item->target, &ENVIRONMENT_NOW, &releases);
@@ -157,7 +154,7 @@ static bool is_short_tag(const struct gate_input *input, const struct promotion_
 {
     struct version other;
 
-    for (size_t i = 0; i < item->n_tags && catalog_level(input->txn) >= LEVEL_RELEASES; i++) {
+    for (size_t i = 0; i < item->n_tags && catalog_level(input->txn) >= LEVEL_9; i++) {
         if (read_tag(input, item->tags[i].name, &other) > 0 &&
             version_abbreviates(version, &other)) {
             return true;

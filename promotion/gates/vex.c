@@ -234,7 +234,7 @@ void vex_load(struct vex *vex, const struct evidence_case *one, const json_t *si
         list_load(one, signers, one->subject, &one->findings, &vex->of_image);
     }
     vex->platform = one->platform;
-    vex->knows_spellings = catalog_level(one->input->txn) >= LEVEL_GUARANTEES;
+    vex->knows_spellings = catalog_level(one->input->txn) >= LEVEL_7;
     vex->is_of_index = one->is_index || !is_root;
     vex->n_steps = 0;
 }

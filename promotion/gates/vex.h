@@ -25,7 +25,7 @@ struct vex {
     const struct promotion_item *item; /* The image of of_root. */
     struct vex_list of_root, of_image; /* of_image: empty for the root. */
     const char *platform;              /* "linux/arm64"; "": unknown. */
-    /* The cluster has LEVEL_GUARANTEES, so it knows the different spellings of a platform. */
+    /* The cluster has LEVEL_7, so it knows the different spellings of a platform. */
     bool knows_spellings;
     bool is_of_index; /* The root is an index. */
     size_t n_steps;   /* Work so far, which is limited. */

@@ -141,7 +141,7 @@ static enum error parse_gaps(const struct gate_document *document, struct gate *
         return fail(why, ERROR_INVALID, "%s: %s: unknown reason \"%.40s\"; allowed here: %s",
                     document->place, field_name("allowIncomplete"), json_string_value(name), known);
     }
-    gate->level = list != NULL ? LEVEL_VERIFIED : gate->level;
+    gate->level = list != NULL ? LEVEL_8 : gate->level;
     return error;
 }
 

@@ -115,7 +115,7 @@ static void note_history(struct comparison *comparison, struct bytes cluster)
 {
     struct digest hash;
 
-    if (cluster.size == 0 || catalog_level(comparison->txn) < LEVEL_RELEASES) {
+    if (cluster.size == 0 || catalog_level(comparison->txn) < LEVEL_9) {
         return;
     }
     digest_of(DIGEST_SHA256, cluster, &hash);

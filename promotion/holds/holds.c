@@ -21,7 +21,7 @@
 #include "store/catalog/table.h"
 
 /* A collection may drop an index whose platforms are not stored yet: one that arrived after its
- * quarantine, or was quarantined below LEVEL_VERIFIED. */
+ * quarantine, or was quarantined below LEVEL_8. */
 void apply_collect_after_holds(const struct command_context *context, struct unpacker *body,
                                struct outcome *outcome)
 {
@@ -126,8 +126,7 @@ static bool is_rollback_of_team(struct catalog_txn *txn, const struct promotion 
 {
     struct user_record user;
 
-    return catalog_level(txn) >= LEVEL_RELEASES &&
-           catalog_user(txn, rollback->requester, &user) == OK &&
+    return catalog_level(txn) >= LEVEL_9 && catalog_user(txn, rollback->requester, &user) == OK &&
            !subject_rights(txn, rollback->requester, BYTES_NONE).is_administrator;
 }
 
@@ -232,7 +231,7 @@ void apply_hold_put(const struct command_context *context, struct unpacker *body
 {
     struct hold hold = {0};
     size_t n = unpack_array(body);
-    bool has_flag = n == 10 && catalog_level(context->txn) >= LEVEL_RELEASES;
+    bool has_flag = n == 10 && catalog_level(context->txn) >= LEVEL_9;
     struct bytes before;
 
     hold.id = unpack_string(body, PROMOTION_ID_SIZE);

@@ -22,7 +22,7 @@
 
 #include <stdio.h>
 
-/* promotion.override: [id, gates, reason, time to live, plan hash]. From LEVEL_VERIFIED on, a sixth
+/* promotion.override: [id, gates, reason, time to live, plan hash]. From LEVEL_8 on, a sixth
  * element, true, asks for an exemption from freezes. */
 
 #define GATES_TEXT_MAX   ((size_t)GATES_MAX * (PIPELINE_NAME_MAX + 1))
@@ -70,7 +70,7 @@ void override_decide(struct catalog_txn *txn, const struct stage *stage, const s
     char by[GATE_NEXT_SIZE] = "", said[sizeof out->text];
     struct bytes people[OVERRIDES_MAX];
     size_t room = gate_room(out, 160, sizeof by), used = 0, n = 0, i;
-    bool has_outsider = catalog_level(txn) < LEVEL_RELEASES; /* Earlier levels need none. */
+    bool has_outsider = catalog_level(txn) < LEVEL_9; /* Earlier levels need none. */
 
     if (gate_result_passes(out->result) || gate->is_mandatory || stage->override.min == 0) {
         return;
@@ -289,14 +289,14 @@ static bool names_all_gates(struct bytes gates, struct bytes wanted)
 
 /* An override replaces one of the same account and plan if it names all of its gates. Otherwise
  * both count, each with its own reason and expiry time. An exemption always names all freezes, and
- * below LEVEL_RELEASES an account has only one override. */
+ * below LEVEL_9 an account has only one override. */
 static bool replaces(struct catalog_txn *txn, const struct override *later,
                      const struct override *earlier)
 {
     return bytes_equal(earlier->actor, later->actor) &&
            digest_equal(&earlier->plan_hash, &later->plan_hash) &&
            is_exemption(earlier) == is_exemption(later) &&
-           (is_exemption(later) || catalog_level(txn) < LEVEL_RELEASES ||
+           (is_exemption(later) || catalog_level(txn) < LEVEL_9 ||
             names_all_gates(later->gates, earlier->gates));
 }
 
@@ -411,7 +411,7 @@ void apply_promotion_override(const struct command_context *context, struct unpa
         (!request.is_for_freezes && (n != 5 || override->gates.size == 0))) {
         (void)outcome_fail(outcome, ERROR_INVALID,
                            "an override requires a list of gates and a reason");
-    } else if (request.is_for_freezes && catalog_level(context->txn) < LEVEL_VERIFIED) {
+    } else if (request.is_for_freezes && catalog_level(context->txn) < LEVEL_8) {
         (void)outcome_fail(outcome, ERROR_INVALID,
                            "an exemption from a freeze requires a newer version on all nodes: "
                            "upgrade them first");

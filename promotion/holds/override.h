@@ -10,7 +10,7 @@
  * the people who overrode it. Gates marked "mandatory" cannot be overridden, nor can checks that
  * are not gates: moved tags, missing copies, quarantines and the hold after a rollback.
  *
- * From LEVEL_RELEASES on, the override of an approvals gate needs at least one person whom that
+ * From LEVEL_9 on, the override of an approvals gate needs at least one person whom that
  * gate does not rule out as the requester or a builder.
  *
  * If the stage has "freezes": true, the same people can exempt a promotion from the freezes that
@@ -47,7 +47,7 @@ enum error override_check(struct catalog_txn *txn, const struct stage *stage,
 void command_promotion_override(struct buffer *out, const struct command_id *id, struct bytes actor,
                                 struct bytes promotion, struct bytes gates, struct bytes reason,
                                 uint64_t ttl_ms, const struct digest *plan_hash);
-/* The same, with an exemption from freezes. gates may be empty. Needs LEVEL_VERIFIED. */
+/* The same, with an exemption from freezes. gates may be empty. Needs LEVEL_8. */
 void command_promotion_exempt(struct buffer *out, const struct command_id *id, struct bytes actor,
                               struct bytes promotion, struct bytes gates, struct bytes reason,
                               uint64_t ttl_ms, const struct digest *plan_hash);

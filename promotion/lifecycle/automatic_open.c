@@ -75,7 +75,7 @@ bool automatic_is_withdrawn(struct catalog_txn *txn, const struct promotion_item
 {
     const struct bytes repositories[] = {item->source, item->target};
 
-    for (size_t i = 0; i < 2 && catalog_level(txn) >= LEVEL_RELEASES; i++) {
+    for (size_t i = 0; i < 2 && catalog_level(txn) >= LEVEL_9; i++) {
         const struct withdrawal withdrawal = withdrawal_find(txn, repositories[i], &item->root);
 
         if (withdrawal_is_in_force(&withdrawal)) {
@@ -293,8 +293,7 @@ enum error automatic_open(const struct command_context *context, const struct pi
         .request = request,
         .opening = opening,
         .wanted = memory_zero(request->n_items * sizeof(struct wanted))};
-    bool is_grouped = request->kind == KIND_AUTOMATIC &&
-                      catalog_level(context->txn) >= LEVEL_RELEASES;
+    bool is_grouped = request->kind == KIND_AUTOMATIC && catalog_level(context->txn) >= LEVEL_9;
     enum error error = OK;
 
     opening->result[0] = '\0';

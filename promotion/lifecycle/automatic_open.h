@@ -5,7 +5,7 @@
 #include "promotion/record/promotion.h"
 
 /* What becomes of an automatic request in apply, whether it comes from a push, a promotion or a
- * remote. From LEVEL_RELEASES on, one build is one promotion: a later tag joins the open promotion
+ * remote. From LEVEL_9 on, one build is one promotion: a later tag joins the open promotion
  * of its image as a new plan. If the image has entered already, the request is a follow-up, which
  * repeats the image's version tag. Below that level, each request opens a promotion. */
 
@@ -26,7 +26,7 @@ enum error automatic_open(const struct command_context *context, const struct pi
                           struct automatic_opening *opening, struct reason *why) MUST_USE;
 
 /* Returns true, with a sentence, if the item's image is withdrawn in its source or its target. It
- * reads only these three members of the item, and is never true below LEVEL_RELEASES. */
+ * reads only these three members of the item, and is never true below LEVEL_9. */
 bool automatic_is_withdrawn(struct catalog_txn *txn, const struct promotion_item *item,
                             struct reason *why);
 

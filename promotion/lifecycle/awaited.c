@@ -28,11 +28,11 @@ bool awaited_is_due(struct catalog_txn *txn, const struct promotion *promotion,
     char plan[DIGEST_TEXT_MAX];
     struct bytes announced;
 
-    if (evaluation->verdict != VERDICT_APPROVAL || catalog_level(txn) < LEVEL_GUARANTEES) {
+    if (evaluation->verdict != VERDICT_APPROVAL || catalog_level(txn) < LEVEL_7) {
         return false;
     }
     /* An upgrade is no news about a promotion, and there is no webhook yet to hear any. */
-    if (promotion->updated_ms < catalog_level_since(txn, LEVEL_GUARANTEES)) {
+    if (promotion->updated_ms < catalog_level_since(txn, LEVEL_7)) {
         return false;
     }
     for (size_t i = 0; i < evaluation->n_gates; i++) {

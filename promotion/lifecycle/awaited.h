@@ -18,7 +18,7 @@ struct promotion;
 bool awaited_is_due(struct catalog_txn *txn, const struct promotion *promotion,
                     const struct evaluation *evaluation);
 
-/* Fails with ERROR_CONFLICT unless awaited_is_due(). Needs LEVEL_GUARANTEES. */
+/* Fails with ERROR_CONFLICT unless awaited_is_due(). Needs LEVEL_7. */
 void command_promotion_await(struct buffer *out, const struct command_id *id, struct bytes actor,
                              struct bytes promotion);
 

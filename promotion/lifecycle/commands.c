@@ -138,7 +138,7 @@ void command_promotion_commit_checked(struct buffer *out, const struct command_i
                                       struct bytes actor, struct bytes promotion,
                                       const struct digest *checked, unsigned level)
 {
-    if (level < LEVEL_VERIFIED) {
+    if (level < LEVEL_8) {
         command_promotion_commit(out, id, actor, promotion);
         return;
     }

@@ -26,13 +26,13 @@ void promotion_id_make(uint64_t wall_ms, char id[PROMOTION_ID_SIZE + 1]);
 void command_pipeline_put(struct buffer *out, const struct command_id *id, struct bytes actor,
                           struct bytes name, struct bytes document, const struct digest *expected);
 /* key: the idempotency key, may be empty; request_hash: the hash of the request sent with it. A
- * rollback with terms, or with images that leave, needs LEVEL_RELEASES. */
+ * rollback with terms, or with images that leave, needs LEVEL_9. */
 void command_promotion_create(struct buffer *out, const struct command_id *id, struct bytes actor,
                               struct bytes promotion, const struct promotion_request *request,
                               struct bytes key, const struct digest *request_hash);
 /* The same for several stages (promotion/plans/linked.h). promotions: one id for each stage,
  * without separators. request->to is the first stage. The result has the id of the first promotion,
- * and from LEVEL_RESILIENCE on those of all stages. */
+ * and from LEVEL_10 on those of all stages. */
 void command_promotion_create_linked(struct buffer *out, const struct command_id *id,
                                      struct bytes actor, struct bytes promotions,
                                      const struct promotion_request *request,
@@ -42,24 +42,24 @@ void command_promotion_create_linked(struct buffer *out, const struct command_id
 void command_promotion_decide(struct buffer *out, const struct command_id *id, struct bytes actor,
                               struct bytes promotion, bool is_approval, struct bytes comment,
                               const struct digest *plan_hash);
-/* The form of the levels below LEVEL_VERIFIED: it commits without asking for a check. */
+/* The form of the levels below LEVEL_8: it commits without asking for a check. */
 void command_promotion_commit(struct buffer *out, const struct command_id *id, struct bytes actor,
                               struct bytes promotion);
 /* checked: the hash of the plan whose files were just read (node/content/pull_check.h). With
  * another plan or with algorithm 0, the command does all that is due except the commit itself.
- * level: the cluster's; below LEVEL_VERIFIED this is command_promotion_commit(). */
+ * level: the cluster's; below LEVEL_8 this is command_promotion_commit(). */
 void command_promotion_commit_checked(struct buffer *out, const struct command_id *id,
                                       struct bytes actor, struct bytes promotion,
                                       const struct digest *checked, unsigned level);
 /* Record what that check waits for, under a code of promotion/evaluation/storage.h. An empty text
- * removes the note. Needs LEVEL_VERIFIED. */
+ * removes the note. Needs LEVEL_8. */
 void command_promotion_note(struct buffer *out, const struct command_id *id, struct bytes actor,
                             struct bytes promotion, const char *code, struct bytes text);
 void command_promotion_cancel(struct buffer *out, const struct command_id *id, struct bytes actor,
                               struct bytes promotion, struct bytes reason);
 
 /* status: OK, or the reason for a refusal (ERROR_GATE, ERROR_CONFLICT, ERROR_NOT_ELIGIBLE) with its
- * code and sentence. From LEVEL_RESILIENCE on, the code of a request has an enum repetition
+ * code and sentence. From LEVEL_10 on, the code of a request has an enum repetition
  * (promotion/lifecycle/repetition.h) for each stage, or is empty if its key was used before. */
 struct promotion_result {
     struct bytes id, code, text;

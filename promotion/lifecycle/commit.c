@@ -36,7 +36,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* Applies the command promotion.commit, whose body is [id]. From LEVEL_VERIFIED on, nodes send
+/* Applies the command promotion.commit, whose body is [id]. From LEVEL_8 on, nodes send
  * one of two other bodies. [id, checked plan hash] commits only that plan, and [id, code, text]
  * only records what the node's check is waiting for.
  *
@@ -83,7 +83,7 @@ static void settle_automatic(const struct command_context *context, const struct
                              const struct promotion *promotion, struct displacement *displacement)
 {
     displacement_apply(context, pipeline, promotion, displacement);
-    if (promotion_is(promotion, KIND_AUTOMATIC) && catalog_level(context->txn) < LEVEL_RELEASES) {
+    if (promotion_is(promotion, KIND_AUTOMATIC) && catalog_level(context->txn) < LEVEL_9) {
         supersede_older_at_level_8(context, promotion);
     }
     if (promotion_is(promotion, KIND_ROLLBACK) &&
@@ -100,7 +100,7 @@ static enum error enter(const struct command_context *context, const struct pipe
     enum error error;
 
     /* Before anything changes, so that the gates see what they have just decided on. */
-    if (catalog_level(context->txn) >= LEVEL_VERIFIED) {
+    if (catalog_level(context->txn) >= LEVEL_8) {
         scans = scan_evidence_of(context->txn, stage, promotion, context->now_ms);
     }
     error = stage_enter(context, stage, promotion, why);
@@ -320,7 +320,7 @@ void apply_promotion_commit(const struct command_context *context, struct unpack
     struct promotion promotion;
     struct bytes id, note_code = BYTES_NONE, note_text = BYTES_NONE;
     struct digest checked = {0};
-    size_t n = unpack_array(body), most = catalog_level(context->txn) < LEVEL_VERIFIED ? 1 : 3;
+    size_t n = unpack_array(body), most = catalog_level(context->txn) < LEVEL_8 ? 1 : 3;
 
     id = unpack_string(body, PROMOTION_ID_SIZE);
     if (n == 2) {

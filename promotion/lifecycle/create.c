@@ -395,7 +395,7 @@ static enum error create_all(const struct command_context *context, const struct
     enum error error = OK;
 
     if (creation->request.kind == KIND_AUTOMATIC && creation->stages.n == 1 &&
-        catalog_level(context->txn) >= LEVEL_RELEASES) {
+        catalog_level(context->txn) >= LEVEL_9) {
         error = automatic_open(context, pipeline, &creation->request, &opening, why);
         memcpy(out->ids, opening.result, sizeof opening.result);
         return error;
@@ -407,7 +407,7 @@ static enum error create_all(const struct command_context *context, const struct
         !bytes_equal_string(creation->ids, out->ids)) {
         link_open(context->txn, out);
     }
-    if (catalog_level(context->txn) < LEVEL_RESILIENCE) {
+    if (catalog_level(context->txn) < LEVEL_10) {
         out->ids[PROMOTION_ID_SIZE] = out->repetitions[0] = '\0';
     }
     return error;
@@ -444,7 +444,7 @@ static enum error check_request(const struct command_context *context,
 {
     struct promotion_request checked = *request;
 
-    if (request->kind == KIND_AUTOMATIC && catalog_level(context->txn) >= LEVEL_REMOTES &&
+    if (request->kind == KIND_AUTOMATIC && catalog_level(context->txn) >= LEVEL_5 &&
         bytes_starts_with(context->actor, BYTES_LITERAL("remote/"))) {
         checked.kind = KIND_PROMOTE;
     }
@@ -464,7 +464,7 @@ static bool is_stored(struct catalog_txn *txn, struct bytes id)
 
 /* Fails the outcome if a promotion of the request was removed from the history. A response with
  * only the remaining ones could report a success that never happened. A key from before
- * LEVEL_RESILIENCE has only the first id, whose record lists the others. */
+ * LEVEL_10 has only the first id, whose record lists the others. */
 static bool is_in_history(struct catalog_txn *txn, struct bytes ids, size_t n_stages,
                           struct outcome *outcome)
 {

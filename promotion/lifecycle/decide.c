@@ -16,7 +16,7 @@
 
 /* People's decisions about an open promotion. An approval leaves it open: the gates decide whether
  * there are enough. One rejection or a cancellation ends it. Users without the right to decide are
- * refused; the audit trail records refused approvals and rejections. From LEVEL_RESILIENCE on, a
+ * refused; the audit trail records refused approvals and rejections. From LEVEL_10 on, a
  * rejection also ends identical promotions, and a repeated decision succeeds without a change.
  *
  * promotion.approve: [id, approve or reject, comment, plan hash]. promotion.cancel: [id,
@@ -124,7 +124,7 @@ static void accept(const struct decision *decision, const struct stage *stage)
     const struct command_context *context = decision->context;
     const struct promotion *promotion = decision->promotion;
     const struct approval *earlier = find_earlier(decision);
-    bool knows_repeats = catalog_level(context->txn) >= LEVEL_RESILIENCE;
+    bool knows_repeats = catalog_level(context->txn) >= LEVEL_10;
     bool is_repeat =
         knows_repeats && earlier != NULL && decision->is_approval &&
         bytes_equal(earlier->comment, decision->comment) &&
@@ -180,8 +180,7 @@ static void decide(const struct decision *decision)
 static bool load_ended(const struct command_context *context, struct bytes id,
                        enum promotion_state state, struct promotion *out)
 {
-    if (catalog_level(context->txn) < LEVEL_RESILIENCE ||
-        promotion_load(context->txn, id, out) != OK) {
+    if (catalog_level(context->txn) < LEVEL_10 || promotion_load(context->txn, id, out) != OK) {
         return false;
     }
     if (out->state == state) {

@@ -138,7 +138,7 @@ void displacement_find(const struct command_context *context, const struct pipel
     struct bytes id;
 
     *out = (struct displacement){.n = 0};
-    if (catalog_level(context->txn) < LEVEL_RELEASES || promotion_is(promotion, KIND_SYNC) ||
+    if (catalog_level(context->txn) < LEVEL_9 || promotion_is(promotion, KIND_SYNC) ||
         !(is_automatic || stage->is_forward_only ||
           (stage->is_automatic && promotion_is(promotion, KIND_PROMOTE)))) {
         return;

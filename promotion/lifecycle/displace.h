@@ -11,7 +11,7 @@
  * without items is superseded.
  *
  * With forward_only, no commit takes a tag from an item that belongs after it, and manual
- * promotions get a new plan too. The functions run in apply, and do nothing below LEVEL_RELEASES.
+ * promotions get a new plan too. The functions run in apply, and do nothing below LEVEL_9.
  */
 
 struct command_context;

@@ -58,7 +58,7 @@ static bool are_linked(const struct command_context *context,
     bool is_valid = true;
 
     /* The first promotion of a repeated decision may have ended. Its own command judges that. */
-    if ((catalog_level(context->txn) < LEVEL_RESILIENCE ||
+    if ((catalog_level(context->txn) < LEVEL_10 ||
          promotion_load(context->txn, decision->ids[0], &first) != OK) &&
         !apply_load_open(context, decision->ids[0], &first, outcome)) {
         return false;

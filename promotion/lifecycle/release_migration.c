@@ -85,7 +85,7 @@ static bool migrate_tag(struct migration *migration)
     migration->work += attachment_tag_is(tag)
                            ? 1
                            : withdrawals_store_implied(txn, repository, tag, 0,
-                                                       catalog_level_since(txn, LEVEL_RELEASES),
+                                                       catalog_level_since(txn, LEVEL_9),
                                                        MOVES_OF_TAG_MAX);
     skip(migration, key_of_names(repository, tag));
     if (!find_next_tag(migration, repository.size + 1, &next)) {

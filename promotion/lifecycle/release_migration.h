@@ -3,7 +3,7 @@
 
 #include "base/bytes.h"
 
-/* When a cluster reaches LEVEL_RELEASES, the leader proposes releases.migrate for as long as
+/* When a cluster reaches LEVEL_9, the leader proposes releases.migrate for as long as
  * catalog_releases_are_due(). The commands read the history of every tag, record the withdrawals of
  * earlier rollbacks, and store the release list of each repository in a promotion-only stage. Until
  * then, readers derive both from the newest tags, so nothing waits for the migration. */

@@ -118,7 +118,7 @@ bool repetition_find_open(struct catalog_txn *txn, const struct pipeline *pipeli
     struct lease lease;
     bool is_found = false;
 
-    if (catalog_level(txn) < LEVEL_RESILIENCE) {
+    if (catalog_level(txn) < LEVEL_10) {
         return false;
     }
     LEASE_FOR_EACH (lease, txn, request->items[0].source, &request->items[0].root, 0) {
@@ -264,9 +264,8 @@ bool repetition_find_achieved(struct catalog_txn *txn, const struct pipeline *pi
     const struct stage *stage = pipeline_stage(pipeline, request->to);
     struct promotion last = {0};
     /* A new release ends at its first tag. */
-    bool is_achieved = catalog_level(txn) >= LEVEL_RESILIENCE &&
-                       promotion_is(request, KIND_PROMOTE) && are_tags_set(txn, request) &&
-                       plan_brings_nothing(txn, request) &&
+    bool is_achieved = catalog_level(txn) >= LEVEL_10 && promotion_is(request, KIND_PROMOTE) &&
+                       are_tags_set(txn, request) && plan_brings_nothing(txn, request) &&
                        are_images_sound(txn, stage, request, now_ms);
 
     for (size_t i = 0; i < request->n_items && is_achieved; i++) {

@@ -28,7 +28,7 @@ bool repetition_load_identical(struct catalog_txn *txn, const struct promotion *
 
 /* In these functions, request was planned in this transaction, has its requester and its time of
  * creation, and is not stored. They write id only if they return true, which they never do below
- * LEVEL_RESILIENCE. */
+ * LEVEL_10. */
 
 /* Finds the open promotion that the request repeats: it has the same requester, plan, reason and
  * answers, and no gate blocks it that would not block a new one. */

@@ -5,7 +5,7 @@
 #include "store/catalog/name.h"
 
 /* Changing the items of an open promotion. It gets a new plan, which needs approvals of
- * its own. These functions run in apply, from LEVEL_RELEASES on. */
+ * its own. These functions run in apply, from LEVEL_9 on. */
 
 struct catalog_txn;
 struct command_context;

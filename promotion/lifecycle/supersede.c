@@ -303,7 +303,7 @@ static enum error follow_automatic_rule(const struct command_context *context,
     return error;
 }
 
-/* --- frozen: the rules for automatic promotions below LEVEL_RELEASES -------------------------- */
+/* --- frozen: the rules for automatic promotions below LEVEL_9 -------------------------- */
 
 static bool is_automatic_rival(const struct promotion *promotion, const struct promotion *other)
 {
@@ -353,7 +353,7 @@ enum error stage_supersede(const struct command_context *context, const struct s
     }
     if (!promotion_is(promotion, KIND_AUTOMATIC)) {
         error = follow_manual_rule(context, stage, promotion, &candidates, why);
-    } else if (catalog_level(context->txn) >= LEVEL_RELEASES) {
+    } else if (catalog_level(context->txn) >= LEVEL_9) {
         error = follow_automatic_rule(context, stage, promotion, &candidates, why);
     } else {
         error = follow_level_8_rule(context, stage, promotion, &candidates, why);

@@ -29,7 +29,7 @@ void supersede_one(const struct command_context *context, struct bytes id,
 bool supersede_is_automatic_neighbour(const struct promotion *promotion,
                                       const struct promotion *other);
 
-/* After an automatic promotion was committed below LEVEL_RELEASES: end all older automatic ones
+/* After an automatic promotion was committed below LEVEL_9: end all older automatic ones
  * that lead to one of its repositories. Members of version 0.8 must get the same result, so never
  * change this. From that level on, see promotion/lifecycle/displace.h. */
 void supersede_older_at_level_8(const struct command_context *context,

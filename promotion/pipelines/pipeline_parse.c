@@ -250,7 +250,7 @@ static enum error stage_parse(const json_t *object, size_t number, const struct 
         .name = name, .trust = pipeline->trust_revision, .keep_revisions = KEEP_REVISIONS_DEFAULT};
     snprintf(place, sizeof place, "stage %s", name);
     error = document_check_members(object, place, allowed,
-                                   pipeline->level >= LEVEL_GUARANTEES ? newer : NULL, why);
+                                   pipeline->level >= LEVEL_7 ? newer : NULL, why);
     if (error != OK) {
         return error;
     }
@@ -307,7 +307,7 @@ static enum error resolve_from(const struct pipeline *pipeline, struct stage *st
     if (!json_is_array(from)) {
         return from != NULL ? add_source(pipeline, stage, from, why) : OK;
     }
-    if (pipeline->level < LEVEL_VERIFIED) {
+    if (pipeline->level < LEVEL_8) {
         return fail(why, ERROR_INVALID,
                     "stage %s: from must be one stage, not a list, until all nodes are upgraded",
                     stage->name);
@@ -477,7 +477,7 @@ static enum error parse_forward_only(struct pipeline *out, struct reason *why)
     enum error error = document_bool(out->document, "pipeline", "forwardOnly", &is_set, why);
 
     if (error == OK && json_object_get(out->document, "forwardOnly") != NULL &&
-        out->level < LEVEL_RESILIENCE) {
+        out->level < LEVEL_10) {
         return fail(why, ERROR_INVALID, "%s can be set only after all nodes are upgraded",
                     field_name("forwardOnly"));
     }

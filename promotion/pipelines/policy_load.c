@@ -126,7 +126,7 @@ static enum error check_levels(struct catalog_txn *txn, const struct pipeline *p
                                struct reason *why)
 {
     unsigned level = catalog_level(txn);
-    const char *time = level < LEVEL_CLIENTS ? pipeline_offset_time(pipeline) : NULL;
+    const char *time = level < LEVEL_3 ? pipeline_offset_time(pipeline) : NULL;
     size_t i, k;
 
     if (time != NULL) {
@@ -135,11 +135,11 @@ static enum error check_levels(struct catalog_txn *txn, const struct pipeline *p
             "%s: write it in UTC, such as 2026-12-24T18:00:00Z, until all nodes are upgraded",
             time);
     }
-    if (level < LEVEL_GUARANTEES && trust_has_trusted_root(pipeline->trust)) {
+    if (level < LEVEL_7 && trust_has_trusted_root(pipeline->trust)) {
         return fail(why, ERROR_INVALID, "roots: use pem instead of %s until all nodes are upgraded",
                     field_name("trustedRoot"));
     }
-    if (level < LEVEL_GUARANTEES && trust_has_scanner(pipeline->trust)) {
+    if (level < LEVEL_7 && trust_has_scanner(pipeline->trust)) {
         return fail(why, ERROR_INVALID,
                     "keys: a scanner requires a newer version on all nodes: upgrade them first");
     }
@@ -152,7 +152,7 @@ static enum error check_levels(struct catalog_txn *txn, const struct pipeline *p
         if (stage->override.level > level) {
             return refuse_groups(stage->name, why);
         }
-        if (stage->is_remote && level < LEVEL_REMOTES) {
+        if (stage->is_remote && level < LEVEL_5) {
             return fail(
                 why, ERROR_INVALID,
                 "stage %s: write must be open or promotion-only until all nodes are upgraded",
@@ -178,7 +178,7 @@ static enum error check_scan_gates(struct catalog_txn *txn, const struct pipelin
     struct pipeline *in_force = NULL;
     enum error error;
 
-    if (catalog_level(txn) < LEVEL_VERIFIED) {
+    if (catalog_level(txn) < LEVEL_8) {
         return OK;
     }
     if (policy_load(txn, bytes_of_string(pipeline->name), &in_force, NULL) != OK) {

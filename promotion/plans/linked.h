@@ -6,7 +6,7 @@
 
 /* Linked promotions: one request for several stages creates one promotion for each stage, all in
  * one log entry, or none. Each has its own plan, gates and approvals, and commits independently.
- * The link only lets one command decide about several of them. Requires LEVEL_VERIFIED. */
+ * The link only lets one command decide about several of them. Requires LEVEL_8. */
 
 struct pipeline;
 struct promotion;

@@ -166,8 +166,7 @@ static enum error check_item_tags(const struct promotion *promotion, size_t numb
 static enum error check_duplicates(struct catalog_txn *txn, const struct promotion *promotion,
                                    struct reason *why)
 {
-    bool may_repeat = promotion_is(promotion, KIND_ROLLBACK) &&
-                      catalog_level(txn) >= LEVEL_GUARANTEES;
+    bool may_repeat = promotion_is(promotion, KIND_ROLLBACK) && catalog_level(txn) >= LEVEL_7;
     enum error error = OK;
     size_t i;
 

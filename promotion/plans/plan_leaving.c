@@ -65,7 +65,7 @@ enum error plan_leaving_resolve(struct catalog_txn *txn, const struct pipeline *
 
     /* Only a dry run gets here below that level. */
     if ((request->n_leaving > 0 || rollback_has_terms(&request->rollback)) &&
-        catalog_level(txn) < LEVEL_RELEASES) {
+        catalog_level(txn) < LEVEL_9) {
         return fail(why, ERROR_UNSUPPORTED,
                     "withdrawing releases requires version 0.9 on every node: finish the upgrade");
     }
@@ -155,7 +155,7 @@ enum error plan_leaving_check(struct catalog_txn *txn, const struct stage *stage
     return error;
 }
 
-/* Other plans keep the hashes that they had before LEVEL_RELEASES. */
+/* Other plans keep the hashes that they had before LEVEL_9. */
 void plan_leaving_pack(const struct promotion *promotion, struct buffer *out)
 {
     struct rollback_terms terms = promotion->rollback;

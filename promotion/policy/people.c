@@ -46,7 +46,7 @@ static struct bytes name_at(const json_t *users, size_t i)
     return bytes_of_string(json_string_value(json_array_get(users, i)));
 }
 
-/* A group of the cluster may have any number of people. Below LEVEL_CLIENTS, its entry is the name
+/* A group of the cluster may have any number of people. Below LEVEL_3, its entry is the name
  * of a user that cannot exist. */
 static bool has_cluster_group(const json_t *users)
 {
@@ -91,7 +91,7 @@ enum error people_parse(const json_t *object, const char *place, const json_t *g
     out->min = (unsigned)min;
     if (out->users != NULL && json_array_size(out->users) < out->min) {
         if (has_cluster_group(out->users)) {
-            out->level = LEVEL_CLIENTS;
+            out->level = LEVEL_3;
             return OK;
         }
         return fail(why, ERROR_INVALID, "%s requires %u approvals, but lists only %zu people",

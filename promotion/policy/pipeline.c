@@ -96,8 +96,8 @@ static enum error check_licenses(const json_t *gates, struct reason *why)
 enum error pipeline_duration(unsigned level, const json_t *object, const char *place,
                              const char *key, uint64_t *ms, struct reason *why)
 {
-    return document_duration_as(object, place, key,
-                                level < LEVEL_GUARANTEES ? DURATION_FIRST_FORMS : 0, ms, why);
+    return document_duration_as(object, place, key, level < LEVEL_7 ? DURATION_FIRST_FORMS : 0, ms,
+                                why);
 }
 
 static bool is_offset_time(struct bytes text)

@@ -113,7 +113,7 @@ struct pipeline {
 /* For the parser: returns a zeroed pipeline with room for n_stages, which takes the document. */
 struct pipeline *pipeline_new(json_t *document, size_t n_stages);
 
-/* Like document_duration(), for a field of a pipeline. Weeks are accepted from LEVEL_GUARANTEES
+/* Like document_duration(), for a field of a pipeline. Weeks are accepted from LEVEL_7
  * on. */
 enum error pipeline_duration(unsigned level, const json_t *object, const char *place,
                              const char *key, uint64_t *ms, struct reason *why) MUST_USE;
@@ -129,7 +129,7 @@ void pipeline_release(struct pipeline *pipeline);
 /* Append the canonical document. */
 void pipeline_write(const struct pipeline *pipeline, struct buffer *out);
 
-/* Returns the first timestamp in the document that versions below LEVEL_CLIENTS cannot read,
+/* Returns the first timestamp in the document that versions below LEVEL_3 cannot read,
  * because it has an offset from UTC or an unusual fraction. Returns NULL if there is none. */
 const char *pipeline_offset_time(const struct pipeline *pipeline);
 

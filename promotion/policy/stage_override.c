@@ -41,8 +41,7 @@ enum error stage_override_parse(const json_t *object, const json_t *groups, unsi
     }
     snprintf(place, sizeof place, "stage %s, override", out->name);
     out->override_ms = TTL_DEFAULT_MS;
-    error =
-        document_check_members(object, place, allowed, level >= LEVEL_VERIFIED ? newer : NULL, why);
+    error = document_check_members(object, place, allowed, level >= LEVEL_8 ? newer : NULL, why);
     if (error == OK) {
         error = document_bool(object, place, "freezes", &out->overrides_freezes, why);
     }

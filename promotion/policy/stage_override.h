@@ -11,7 +11,7 @@
 struct stage;
 
 /* Parse a stage's "override": {"group" or "users", "min": 2 or more, "ttl": at most "24h", default
- * "1h", "freezes": from LEVEL_VERIFIED on}. object may be NULL: no overrides. ERROR_INVALID with a
+ * "1h", "freezes": from LEVEL_8 on}. object may be NULL: no overrides. ERROR_INVALID with a
  * sentence. */
 enum error stage_override_parse(const json_t *object, const json_t *groups, unsigned level,
                                 struct stage *out, struct reason *why) MUST_USE;

@@ -134,7 +134,7 @@ enum error stage_supersede_parse(const json_t *value, struct stage *out, struct 
 bool tag_version(struct catalog_txn *txn, enum version_scheme scheme, struct bytes tag,
                  struct version *out)
 {
-    return (bytes_find(tag, '_') < 0 || catalog_level(txn) >= LEVEL_CLIENTS) &&
+    return (bytes_find(tag, '_') < 0 || catalog_level(txn) >= LEVEL_3) &&
            version_parse_as(scheme, tag, out);
 }
 
@@ -151,7 +151,7 @@ static bool is_version(struct catalog_txn *txn, const struct stage *stage, struc
     if (strcmp(stage->version, "numbers") == 0) {
         return tag_version(txn, VERSION_NUMBERS, tag, &version);
     }
-    if (strcmp(stage->version, "any") == 0 && catalog_level(txn) >= LEVEL_GUARANTEES) {
+    if (strcmp(stage->version, "any") == 0 && catalog_level(txn) >= LEVEL_7) {
         return version_parse(tag, &version);
     }
     return pattern_match(stage->version, tag);
@@ -190,8 +190,7 @@ static bool names_part(struct catalog_txn *txn, const struct promotion_item *ite
 {
     struct tag_record record;
 
-    return catalog_level(txn) >= LEVEL_VERIFIED &&
-           catalog_tag(txn, item->target, tag, &record) == OK &&
+    return catalog_level(txn) >= LEVEL_8 && catalog_tag(txn, item->target, tag, &record) == OK &&
            index_lists(txn, item->source, &item->root, &record.digest);
 }
 
@@ -288,7 +287,7 @@ static bool is_short_tag(struct catalog_txn *txn, const struct stage *stage,
     bool is_beside = false;
     struct digest deleted;
 
-    if (stage->version == NULL || catalog_level(txn) < LEVEL_RESILIENCE ||
+    if (stage->version == NULL || catalog_level(txn) < LEVEL_10 ||
         !version_parse(name, &tag.version) || !version_is_release(&tag.version)) {
         return false;
     }

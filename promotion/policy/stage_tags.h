@@ -14,7 +14,7 @@
  * A version names one image for ever: "semver", "numbers", "any" (base/text/version.h), or a
  * pattern in which '#' is a run of digits and '*' any text. A channel moves from image to image,
  * but only from the one that the plan expects (the tags of every promotion are compared before they
- * are set). From LEVEL_RESILIENCE on, so does a short tag such as 1.2 on an image with the version
+ * are set). From LEVEL_10 on, so does a short tag such as 1.2 on an image with the version
  * 1.2.4, unless it was the version of an earlier image. Other tags are refused. Without "tags", a
  * stage takes any.
  *
@@ -35,7 +35,7 @@ enum error stage_tags_parse(const json_t *tags, struct stage *out, struct reason
 enum error stage_supersede_parse(const json_t *value, struct stage *out,
                                  struct reason *why) MUST_USE;
 
-/* Read the version that a tag names. Below LEVEL_CLIENTS, tags with build metadata are not
+/* Read the version that a tag names. Below LEVEL_3, tags with build metadata are not
  * versions. */
 bool tag_version(struct catalog_txn *txn, enum version_scheme scheme, struct bytes tag,
                  struct version *out);
@@ -61,7 +61,7 @@ enum error stage_tag_check(struct catalog_txn *txn, const struct stage *stage,
 /* Like stage_tag_check(), before an automatic promotion with n_tags tags is opened. If a part of an
  * index has taken its version, the part's promotion looks like a success. So if that is the only
  * tag, this returns OK, and the index gets a promotion, which the tag rules then block with the
- * reason. *code is set even then, but why is not. There is no such exception below LEVEL_VERIFIED.
+ * reason. *code is set even then, but why is not. There is no such exception below LEVEL_8.
  */
 enum error stage_tag_check_automatic(struct catalog_txn *txn, const struct stage *stage,
                                      const struct promotion_item *item, struct bytes tag,

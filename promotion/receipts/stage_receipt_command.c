@@ -181,7 +181,7 @@ void apply_stage_receipt(const struct command_context *context, struct unpacker 
     if (n == SETTLE_FIELDS) {
         apply_settle(context, body, outcome);
     } else if (n == STORE_FIELDS ||
-               (n == STORE_FIELDS + 1 && catalog_level(context->txn) >= LEVEL_RELEASES)) {
+               (n == STORE_FIELDS + 1 && catalog_level(context->txn) >= LEVEL_9)) {
         apply_store(context, body, n > STORE_FIELDS, outcome);
     } else {
         (void)outcome_fail(outcome, ERROR_INVALID, "stage.receipt: malformed command");

@@ -39,7 +39,7 @@ struct search {
         unsigned depth;
     } *queue; /* The manifests, in the order found. */
     size_t n_queued;
-    bool is_before; /* The cluster is below LEVEL_GUARANTEES; the sentences are stored, too. */
+    bool is_before; /* The cluster is below LEVEL_7; the sentences are stored, too. */
     unsigned depth; /* The depth of the entries that are being found. */
     enum error error;
     struct reason *why;
@@ -104,7 +104,7 @@ static bool enqueue(struct search *search, size_t entry)
 
     if (search->depth > IMAGE_DEPTH_MAX) {
         search_fail(search, ERROR_TOO_LARGE, &search->closure->entries[entry].digest,
-                    catalog_level(search->txn) < LEVEL_VERIFIED
+                    catalog_level(search->txn) < LEVEL_8
                         ? "is more than 8 steps away from the image that would move"
                         : "is nested too deeply: the limit is 8 levels of indexes and attachments");
         return false;
@@ -305,7 +305,7 @@ enum error closure_find(struct catalog_txn *txn, struct bytes repository, const 
         search_fail(&search, ERROR_MANIFEST_UNKNOWN, root, "is not there");
         return search.error;
     }
-    search.is_before = catalog_level(txn) < LEVEL_GUARANTEES;
+    search.is_before = catalog_level(txn) < LEVEL_7;
     (void)add_digest(&search, root, CLOSURE_MANIFEST, record.size);
     for (i = 0; i < search.n_queued && search.error == OK; i++) {
         struct queued queued = search.queue[i];

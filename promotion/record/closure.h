@@ -21,7 +21,7 @@ struct catalog_txn;
 /* Room for the largest manifest that a push takes, and for the largest index with six digests for
  * each of its images. A proof stores them all in one record (promotion/record/proof.c). */
 #define CLOSURE_DIGESTS_MAX 60000
-/* The limit below LEVEL_GUARANTEES. */
+/* The limit below LEVEL_7. */
 #define CLOSURE_DIGESTS_BEFORE 5000
 /* The limit on references to follow, however few digests they lead to: all other commands wait
  * while apply follows them. The images of a promotion share the limit. */

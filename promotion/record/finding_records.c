@@ -250,7 +250,7 @@ static void date_statements(struct catalog_txn *txn, const struct finding *findi
 static void save_record(const struct command_context *context, const struct finding *finding,
                         struct bytes key)
 {
-    bool is_scoped = catalog_level(context->txn) >= LEVEL_RELEASES;
+    bool is_scoped = catalog_level(context->txn) >= LEVEL_9;
     struct table_key age;
     struct buffer value;
 

@@ -18,7 +18,7 @@ struct finding {
     struct digest evidence;
     uint64_t time_ms, verifier_revision;
     struct bytes facts, refusals; /* Packed arrays. */
-    /* It was stored from LEVEL_RELEASES on. For earlier findings, nothing says where their evidence
+    /* It was stored from LEVEL_9 on. For earlier findings, nothing says where their evidence
      * was attached once it is deleted. */
     bool is_scoped;
 };

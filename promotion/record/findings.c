@@ -212,7 +212,7 @@ static bool is_outdated(struct catalog_txn *txn, const struct finding *finding)
     for (size_t n = unpack_array(&in); n > 0; n--) {
         unpack_array_of(&in, 2);
         if (bytes_equal_string(unpack_string(&in, FINDING_CODE_MAX), EVIDENCE_FAILED_CODE)) {
-            return catalog_level(txn) >= LEVEL_VERIFIED;
+            return catalog_level(txn) >= LEVEL_8;
         }
         (void)unpack_string(&in, sizeof(struct reason));
     }
@@ -318,7 +318,7 @@ void findings_await_others(struct catalog_txn *txn, const struct digest *subject
     struct finding finding;
     struct bytes other;
 
-    if (catalog_level(txn) < LEVEL_RELEASES) {
+    if (catalog_level(txn) < LEVEL_9) {
         return;
     }
     there.attached = memory_alloc(FINDINGS_MAX * sizeof *there.attached);

@@ -69,7 +69,7 @@ void findings_load(struct catalog_txn *txn, struct bytes repository, const struc
                    struct findings *out);
 /* For gates, after findings_load(): also count as unverified what is attached to the subject in the
  * other repositories of the pipeline, because it may be a failure. Kept evidence lacks what was
- * attached there before they joined the pipeline, or below LEVEL_RELEASES. */
+ * attached there before they joined the pipeline, or below LEVEL_9. */
 void findings_await_others(struct catalog_txn *txn, const struct digest *subject,
                            const struct digest *trust, uint64_t now_ms, struct findings *findings);
 /* The repository from which to read findings->unverified[i]. */
@@ -81,7 +81,7 @@ bool findings_are_of(const struct findings *findings, const struct digest *evide
  * another one of its pipelines. Pipelines with the same keys share findings, but not verdicts. */
 bool findings_count_evidence(struct catalog_txn *txn, const struct findings *findings,
                              const struct digest *subject, const struct digest *evidence);
-/* The same for the evidence of a finding. A finding from below LEVEL_RELEASES always counts. */
+/* The same for the evidence of a finding. A finding from below LEVEL_9 always counts. */
 bool finding_counts(struct catalog_txn *txn, const struct findings *findings,
                     const struct digest *subject, const struct finding *finding);
 

@@ -11,7 +11,7 @@
  * hold, but a stage can let people exempt one promotion from a freeze
  * (promotion/holds/hold_check.h).
  *
- * From LEVEL_VERIFIED on, the quarantine of an index also covers the runnable platforms below it,
+ * From LEVEL_8 on, the quarantine of an index also covers the runnable platforms below it,
  * as if each had the same quarantine. They are stored with the hold, so that it outlasts the index.
  * What the catalog did not know at that time is looked up whenever the hold is used. In the same
  * way, a quarantine keeps the fingerprints of the images that it covers, and stops the promotion of
@@ -43,7 +43,7 @@ struct hold {
     bool blocks_pull;                           /* Quarantine: pulls are refused, too. */
     struct bytes reason;
     uint64_t until_ms; /* 0: until it is lifted. */
-    /* From LEVEL_RELEASES on: it was not set by an administrator of the cluster, so those with
+    /* From LEVEL_9 on: it was not set by an administrator of the cluster, so those with
      * rights on all its repositories may lift it (node/api/promotion/hold_rights.h). */
     bool is_of_team;
     /* Set by apply. */
@@ -68,7 +68,7 @@ void hold_platforms(struct catalog_txn *txn, const struct hold *hold, struct pla
 /* Is the digest that of the quarantine, or one of its platforms? */
 bool hold_covers(struct catalog_txn *txn, const struct hold *hold, const struct digest *digest);
 /* A number that grows when quarantines with blocks_pull cover more platforms, although no hold has
- * changed: their indexes have arrived, or the cluster has reached LEVEL_VERIFIED. */
+ * changed: their indexes have arrived, or the cluster has reached LEVEL_8. */
 uint64_t holds_measure_platforms(struct catalog_txn *txn, uint64_t now_ms);
 /* Find the first hold that stops a planned promotion; false if there is none. out is borrowed. It
  * does not look at exemptions: see hold_find_blocking(). */

@@ -14,7 +14,7 @@ struct digest;
 #define IDEMPOTENCY_KEPT 10000u
 
 /* request_hash: the hash of the request that used it. ids is borrowed, and read with
- * linked_id(). From LEVEL_RESILIENCE on, it has one id for each stage of the request. May return
+ * linked_id(). From LEVEL_10 on, it has one id for each stage of the request. May return
  * ERROR_NOT_FOUND. */
 enum error idempotency_find(struct catalog_txn *txn, struct bytes actor, struct bytes key,
                             struct bytes *ids, struct digest *request_hash) MUST_USE;

@@ -8,9 +8,9 @@
 #include "store/catalog/content/rules.h"
 #include "store/catalog/level.h"
 
-#define DEPTH_BEFORE     3              /* The depth limit below LEVEL_VERIFIED. */
+#define DEPTH_BEFORE     3              /* The depth limit below LEVEL_8. */
 #define MANIFESTS_MAX    REFERENCES_MAX /* The largest index, and its images. */
-#define MANIFESTS_BEFORE 1000           /* Below LEVEL_GUARANTEES. */
+#define MANIFESTS_BEFORE 1000           /* Below LEVEL_7. */
 #define EDGES_MAX        100000         /* In all manifests. Each costs a look-up, also in apply. */
 
 struct walk {
@@ -26,7 +26,7 @@ uint64_t image_reference_size(struct catalog_txn *txn, struct bytes repository,
                               const struct reference *ref)
 {
     struct blob_record blob;
-    enum error error = catalog_level(txn) >= LEVEL_GUARANTEES
+    enum error error = catalog_level(txn) >= LEVEL_7
                            ? catalog_linked_blob(txn, repository, &ref->digest, &blob)
                            : catalog_blob(txn, &ref->digest, &blob);
 
@@ -97,7 +97,7 @@ bool image_walk(struct catalog_txn *txn, struct bytes repository, const struct d
 {
     struct walk walk = {.txn = txn, .repository = repository, .visit = visit, .data = data};
 
-    walk.n_max = catalog_level(txn) >= LEVEL_GUARANTEES ? MANIFESTS_MAX : MANIFESTS_BEFORE;
+    walk.n_max = catalog_level(txn) >= LEVEL_7 ? MANIFESTS_MAX : MANIFESTS_BEFORE;
     return walk_image(&walk, root);
 }
 
@@ -118,7 +118,7 @@ bool image_search(struct catalog_txn *txn, struct bytes repository, const struct
 {
     struct image_cursor cursor;
 
-    if (catalog_level(txn) < LEVEL_VERIFIED) {
+    if (catalog_level(txn) < LEVEL_8) {
         (void)image_walk(txn, repository, root, visit, data);
         return true;
     }

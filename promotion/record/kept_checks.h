@@ -7,7 +7,7 @@
 
 /* The reports that the "status" gates of a promotion counted at its commit. A later report replaces
  * an earlier one in promotion/record/statuses.h, but these last as long as the promotion's record.
- * They are kept from LEVEL_RELEASES on, without their descriptions. */
+ * They are kept from LEVEL_9 on, without their descriptions. */
 
 struct catalog_txn;
 

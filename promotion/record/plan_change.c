@@ -14,7 +14,7 @@ void plan_change_describe(struct catalog_txn *txn, const struct promotion *promo
                           uint64_t since_ms, char *text, size_t size)
 {
     bool may_change_items = promotion_is(promotion, KIND_AUTOMATIC) &&
-                            catalog_level(txn) >= LEVEL_RELEASES;
+                            catalog_level(txn) >= LEVEL_9;
 
     snprintf(text, size, "%s",
              may_change_items ? "its images, tags or attachments have changed"

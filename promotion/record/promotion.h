@@ -106,7 +106,7 @@ struct rollback_terms {
     enum rollback_hold hold;
     bool is_retirement; /* It may withdraw the last release, and keeps no image for rollbacks. */
     /* Its user chose the revision, so it may undo another rollback in spite of forward_only. Nodes
-     * below LEVEL_RESILIENCE cannot read terms in which this is set. */
+     * below LEVEL_10 cannot read terms in which this is set. */
     bool is_chosen;
 };
 
@@ -131,7 +131,7 @@ struct promotion {
     struct bytes kind; /* promotion_kind_name(). */
     struct bytes requester, reason, key;
     /* The request relied on a right, which has to last until the commit. Never below
-     * LEVEL_GUARANTEES, in an open cluster, or for automatic promotions. */
+     * LEVEL_7, in an open cluster, or for automatic promotions. */
     bool needs_right;
     enum promotion_state state;
     struct bytes code, text; /* The last refusal, or the reason for its end. */
@@ -178,7 +178,7 @@ bool promotion_withdraws(const struct promotion *promotion, struct bytes reposit
 /* Was the requester removed or disabled since the request, or has lost the right to make it? */
 bool promotion_has_lapsed(struct catalog_txn *txn, const struct promotion *promotion);
 
-/* Does the rollback or its request have terms, which need LEVEL_RELEASES? */
+/* Does the rollback or its request have terms, which need LEVEL_9? */
 bool rollback_has_terms(const struct rollback_terms *terms);
 void rollback_terms_pack(struct buffer *out, const struct rollback_terms *terms);
 void rollback_terms_unpack(struct unpacker *in, struct rollback_terms *out);

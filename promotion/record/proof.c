@@ -30,7 +30,7 @@
 
 /* TABLE_PROOFS: "a" id -> the request; "s" id member -> a statement. */
 
-#define STATEMENT_BEFORE (16u * 1024) /* The limit below LEVEL_GUARANTEES. */
+#define STATEMENT_BEFORE (16u * 1024) /* The limit below LEVEL_7. */
 #define DIGESTS_SIZE_MAX ((size_t)CLOSURE_DIGESTS_MAX * (DIGEST_RAW_MAX + 1))
 #define ASK_SIZE_MAX     (DIGESTS_SIZE_MAX + 1024)
 #define ASK_FIELDS       10
@@ -362,9 +362,8 @@ void apply_proof_answer(const struct command_context *context, struct unpacker *
     unpack_array_of(body, 4);
     id = unpack_string(body, PROMOTION_ID_SIZE);
     member = unpack_uint(body);
-    document = unpack_string(body, catalog_level(context->txn) >= LEVEL_GUARANTEES
-                                       ? PROOF_STATEMENT_MAX
-                                       : STATEMENT_BEFORE);
+    document = unpack_string(body, catalog_level(context->txn) >= LEVEL_7 ? PROOF_STATEMENT_MAX
+                                                                          : STATEMENT_BEFORE);
     signature = unpack_bin(body, SIGNATURE_SIZE);
     if (unpack_end(body) != OK || proof_find(context->txn, id, &proof) != OK) {
         (void)outcome_fail(outcome, ERROR_INVALID,

@@ -18,7 +18,7 @@ static struct table_key rejection_key(struct bytes target, const struct digest *
 
 void rejections_store(struct catalog_txn *txn, const struct promotion *promotion)
 {
-    if (catalog_level(txn) < LEVEL_RELEASES || promotion_is(promotion, KIND_ROLLBACK) ||
+    if (catalog_level(txn) < LEVEL_9 || promotion_is(promotion, KIND_ROLLBACK) ||
         promotion_is(promotion, KIND_SYNC)) {
         return;
     }

@@ -5,7 +5,7 @@
 #include "base/error.h"
 
 /* Finds the last rejected promotion of an image into a repository with one lookup. Rejections are
- * indexed from LEVEL_RELEASES on, for as long as their promotion is in the history. A rejected
+ * indexed from LEVEL_9 on, for as long as their promotion is in the history. A rejected
  * rollback or sync says nothing against its images, and is not indexed. */
 
 struct catalog_txn;

@@ -6,7 +6,7 @@
 #include "base/text/name.h"
 
 /* The revisions of a stage form a series, which is read by the stage's current name.
- * From LEVEL_RELEASES on, a series can pass to another name, without rewriting any of
+ * From LEVEL_9 on, a series can pass to another name, without rewriting any of
  * its promotions. So promotion.to is the name that the stage had at the commit. */
 
 struct catalog_txn;

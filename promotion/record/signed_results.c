@@ -78,7 +78,7 @@ void signed_result_note(struct catalog_txn *txn, struct bytes pipeline,
     struct buffer summary, value;
     bool is_pass;
 
-    if (catalog_level(txn) < LEVEL_RELEASES || !evidence_fact_is_signed_result(fact)) {
+    if (catalog_level(txn) < LEVEL_9 || !evidence_fact_is_signed_result(fact)) {
         return;
     }
     table_key_add_digest(&key, statement_of(fact));

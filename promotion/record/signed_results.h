@@ -9,7 +9,7 @@
  * those that it had when they were pushed. A finding ends when the keys change, but these records
  * last as long as their subject, so that a failure outlives its key. They never make a gate pass: a
  * pass is kept only because it replaces its signer's earlier failure. Nothing is kept below
- * LEVEL_RELEASES. */
+ * LEVEL_9. */
 
 #define PREDICATE_TEST_RESULT  "https://in-toto.io/attestation/test-result/v0.1"
 #define PREDICATE_HUMAN_REVIEW "https://in-toto.io/attestation/human-review/v0.1"

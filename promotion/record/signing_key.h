@@ -6,7 +6,7 @@
 #include "store/catalog/table.h"
 
 /* The cluster's signing key, for receipts, stage reports, exports, proofs and drills. The first
- * node that needs it creates it. From LEVEL_RELEASES on, an administrator can replace it:
+ * node that needs it creates it. From LEVEL_9 on, an administrator can replace it:
  *
  *   prepare --> next --rotate--> current --rotate--> former --forget--> gone
  *

@@ -52,7 +52,7 @@ void status_save(struct catalog_txn *txn, const struct digest *digest,
                  const struct status_record *status, bool is_set_aside);
 
 /* The actor is the reporter. ERROR_MANIFEST_UNKNOWN: no manifest or blob with this digest was
- * pushed. ERROR_TOO_LARGE: too many reports about it. A repository needs LEVEL_RELEASES; an empty
+ * pushed. ERROR_TOO_LARGE: too many reports about it. A repository needs LEVEL_9; an empty
  * one stands for the digest alone. */
 void command_status_put_in(struct buffer *out, const struct command_id *id, struct bytes actor,
                            struct bytes repository, const struct digest *digest,

@@ -5,7 +5,7 @@
 #include "base/digest.h"
 
 /* What the subcharts of a Helm chart declare. Only the chart's archive shows that, and gates cannot
- * read it. So from LEVEL_RELEASES on, a node reads it when a promotion needs it, and records one of
+ * read it. So from LEVEL_9 on, a node reads it when a promotion needs it, and records one of
  *
  *   {"subcharts": [{"name": "mariadb", "annotations": {"images": "- image: ..."}}, ...]}
  *   {"error": "damaged" or "too_large"}

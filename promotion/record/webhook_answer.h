@@ -17,7 +17,7 @@ enum webhook_answer_state {
 };
 
 #define WEBHOOK_TEXT_MAX    1536
-#define WEBHOOK_TEXT_BEFORE 256 /* The limit below LEVEL_GUARANTEES. */
+#define WEBHOOK_TEXT_BEFORE 256 /* The limit below LEVEL_7. */
 
 struct webhook_answer {
     enum webhook_answer_state state;

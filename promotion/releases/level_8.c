@@ -149,7 +149,7 @@ const char *level_8_channel_of(struct catalog_txn *txn, const struct stage *stag
         const char *channel = json_string_value(json_array_get(stage->channels, i));
 
         if (catalog_tag(txn, repository, bytes_of_string(channel), &tag) == OK &&
-            digest_equal(&tag.digest, digest) && catalog_level(txn) >= LEVEL_GUARANTEES) {
+            digest_equal(&tag.digest, digest) && catalog_level(txn) >= LEVEL_7) {
             return channel;
         }
     }

@@ -6,7 +6,7 @@
 
 #include <stdint.h>
 
-/* How apply guessed a stage's releases from its tags before LEVEL_RELEASES. A cluster with members
+/* How apply guessed a stage's releases from its tags before LEVEL_9. A cluster with members
  * of version 0.8 must get the same results on every node, so never change these functions, and do
  * not use them for anything new. */
 

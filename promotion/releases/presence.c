@@ -30,7 +30,7 @@ enum presence presence_find(struct catalog_txn *txn, const struct stage *stage,
 {
     struct withdrawal withdrawal;
 
-    if (catalog_level(txn) < LEVEL_RELEASES) {
+    if (catalog_level(txn) < LEVEL_9) {
         return level_8_presence(txn, stage, repository, digest, reads_left);
     }
     withdrawal = withdrawal_find(txn, repository, digest);
@@ -55,7 +55,7 @@ const char *presence_describe(enum presence presence)
 void presence_advise(struct catalog_txn *txn, enum presence presence, const struct stage *stage,
                      char *out, size_t size)
 {
-    const char *again = catalog_level(txn) >= LEVEL_RELEASES
+    const char *again = catalog_level(txn) >= LEVEL_9
                             ? " again"
                             : " again, with the tag that was moved away from it";
 

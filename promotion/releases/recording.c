@@ -162,8 +162,7 @@ void release_recording_begin(const struct command_context *context, const struct
                              const struct promotion *promotion, struct bytes repository,
                              struct release_recording *out)
 {
-    out->is_active = catalog_level(context->txn) >= LEVEL_RELEASES &&
-                     !promotion_is(promotion, KIND_SYNC);
+    out->is_active = catalog_level(context->txn) >= LEVEL_9 && !promotion_is(promotion, KIND_SYNC);
     if (!out->is_active) {
         return;
     }

@@ -4,7 +4,7 @@
 #include "promotion/releases/releases.h"
 
 /* Records in apply what a commit or an import does to the releases of one repository. The caller
- * sets and deletes the repository's tags between the two calls. Below LEVEL_RELEASES, and for a
+ * sets and deletes the repository's tags between the two calls. Below LEVEL_9, and for a
  * sync, both do nothing. */
 
 struct release_recording {

@@ -137,7 +137,7 @@ struct bytes release_version_renew(struct bytes old, struct bytes named)
 
 bool release_version_compare_at(unsigned level, struct bytes a, struct bytes b, int *order)
 {
-    bool is_old = level < LEVEL_RESILIENCE;
+    bool is_old = level < LEVEL_10;
     struct version left, right;
 
     if (!read_release(is_old, a, &left) || !read_release(is_old, b, &right) ||
@@ -150,7 +150,7 @@ bool release_version_compare_at(unsigned level, struct bytes a, struct bytes b, 
 
 bool release_version_compare(struct bytes a, struct bytes b, int *order)
 {
-    return release_version_compare_at(LEVEL_RESILIENCE, a, b, order);
+    return release_version_compare_at(LEVEL_10, a, b, order);
 }
 
 bool release_version_is_higher(struct bytes a, struct bytes b)

@@ -40,7 +40,7 @@ struct release_list {
     struct release_channel channels[RELEASE_CHANNELS_MAX + 1];
     size_t n, n_channels;
     bool is_incomplete; /* A current release or a channel was dropped at a limit. */
-    /* Below LEVEL_RESILIENCE, each of -hotfix1, -hotfix2, -alpine3.19 and -alpine3.20 is a variant
+    /* Below LEVEL_10, each of -hotfix1, -hotfix2, -alpine3.19 and -alpine3.20 is a variant
      * that is compared with no other. This is not stored. */
     bool has_old_suffixes;
 };
@@ -71,7 +71,7 @@ struct bytes release_version_renew(struct bytes old, struct bytes named);
  * of variants that differ at most in their numbers. Otherwise *order is negative, 0 or positive if
  * a is lower than b, the same, or higher. Code that runs in apply passes the cluster's level. */
 bool release_version_compare_at(unsigned level, struct bytes a, struct bytes b, int *order);
-/* The same for views, and for rules that exist only from LEVEL_RESILIENCE on. */
+/* The same for views, and for rules that exist only from LEVEL_10 on. */
 bool release_version_compare(struct bytes a, struct bytes b, int *order);
 /* True if release_version_compare() finds that a is higher. */
 bool release_version_is_higher(struct bytes a, struct bytes b);

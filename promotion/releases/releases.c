@@ -285,7 +285,7 @@ void releases_open_empty(struct catalog_txn *txn, const struct stage *stage,
     out->withdrawals = (struct withdrawals){.txn = txn, .repository = repository};
     out->list.n = out->list.n_channels = 0;
     out->list.is_incomplete = false;
-    out->list.has_old_suffixes = catalog_level(txn) < LEVEL_RESILIENCE;
+    out->list.has_old_suffixes = catalog_level(txn) < LEVEL_10;
 }
 
 void releases_open(struct catalog_txn *txn, const struct stage *stage, struct bytes repository,

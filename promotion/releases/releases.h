@@ -11,7 +11,7 @@
  *
  * A promotion-only stage stores the list at each change (promotion/releases/list_changes.h). Tags
  * that no stored list covers are replayed through the same rules (promotion/releases/replay.h).
- * Those are all tags of a stage that accepts pushes, and tags from before LEVEL_RELEASES. */
+ * Those are all tags of a stage that accepts pushes, and tags from before LEVEL_9. */
 
 struct stage;
 

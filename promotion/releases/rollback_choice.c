@@ -38,7 +38,7 @@ static uint64_t change_began_ms(struct catalog_txn *txn, const struct promotion 
         skip_follow_ups(txn, item->target, &change);
         return change.time_ms;
     }
-    /* No list is stored in a stage that accepts pushes, or below LEVEL_RELEASES. */
+    /* No list is stored in a stage that accepts pushes, or below LEVEL_9. */
     for (size_t i = 0; i < item->n_tags; i++) {
         has_changed |= !digest_equal(&item->tags[i].expect, &item->root);
     }

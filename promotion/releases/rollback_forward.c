@@ -173,7 +173,7 @@ enum error rollback_check_forward(struct catalog_txn *txn, const struct stage *s
     enum error error;
 
     if (!stage->is_forward_only || !promotion_is(rollback, KIND_ROLLBACK) ||
-        catalog_level(txn) < LEVEL_RESILIENCE) {
+        catalog_level(txn) < LEVEL_10) {
         return OK;
     }
     error = is_chosen ? OK : check_undoing(txn, rollback, why);

@@ -201,7 +201,7 @@ static void read_unrecorded(struct withdrawals *withdrawals)
 {
     static const struct newest_place start = {0, {NULL, 0}};
     struct catalog_txn *txn = withdrawals->txn;
-    uint64_t level_ms = catalog_level_since(txn, LEVEL_RELEASES);
+    uint64_t level_ms = catalog_level_since(txn, LEVEL_9);
     size_t n_tags = 0, moves_left = UNRECORDED_MOVES_MAX;
     struct newest_place tag;
 
@@ -224,7 +224,7 @@ static bool is_migrated(struct catalog_txn *txn, struct bytes repository)
     struct bytes cursor;
 
     end.data[end.size++] = 1; /* After the NUL that ends the name in the keys of its history. */
-    return catalog_level(txn) >= LEVEL_RELEASES &&
+    return catalog_level(txn) >= LEVEL_9 &&
            (table_get(txn, TABLE_META, RELEASES_MIGRATION_KEY, &cursor) != OK ||
             bytes_compare(table_key_view(&end), cursor) <= 0);
 }

@@ -18,7 +18,7 @@ enum withdrawal_state {
     WITHDRAWAL_BY_ROLLBACK = 1,
     WITHDRAWAL_BY_NAME = 2, /* By `image withdraw`. */
     WITHDRAWAL_LIFTED = 3,
-    /* Before LEVEL_RELEASES, a promotion took a tag from the image. Its record was cut from the
+    /* Before LEVEL_9, a promotion took a tag from the image. Its record was cut from the
      * history, so it may have been a rollback. */
     WITHDRAWAL_UNKNOWN = 4,
 };

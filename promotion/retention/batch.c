@@ -88,7 +88,7 @@ struct judging {
     struct deletion deletion;
     /* What the tags that the entry names prove. */
     struct retention_bounds bounds;
-    bool has_lowest; /* Below LEVEL_GUARANTEES: the lowest of its versions. */
+    bool has_lowest; /* Below LEVEL_7: the lowest of its versions. */
     struct version lowest;
 };
 
@@ -190,7 +190,7 @@ static bool visit_version(struct judging *judging, struct bytes tag, const struc
     return true;
 }
 
-/* Below LEVEL_GUARANTEES, apply keeps the highest tags of either scheme, in one order. A leader of
+/* Below LEVEL_7, apply keeps the highest tags of either scheme, in one order. A leader of
  * this version proposes only what it would remove at that level too. */
 static bool read_old_version(struct bytes tag, struct version *out)
 {
@@ -242,7 +242,7 @@ static void read_proof(struct judging *judging, const struct retention_rule *rul
 
 static void judge_by_rule(struct judging *judging, const struct retention_rule *rule)
 {
-    bool is_old = rule->versions > 0 && catalog_level(judging->context->txn) < LEVEL_GUARANTEES;
+    bool is_old = rule->versions > 0 && catalog_level(judging->context->txn) < LEVEL_7;
     struct retention_rule without_versions = *rule;
 
     read_proof(judging, rule, is_old);

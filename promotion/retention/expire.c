@@ -105,8 +105,7 @@ static bool expire(const struct command_context *context, const struct content_n
         return false;
     }
     deleted_note(context, name->repository, &name->digest);
-    if (catalog_level(txn) >= LEVEL_RELEASES ||
-        retired_until(txn, name->repository, &name->digest) != 0) {
+    if (catalog_level(txn) >= LEVEL_9 || retired_until(txn, name->repository, &name->digest) != 0) {
         retired_remove(context, name->repository, &name->digest);
     } else {
         manifest_remove(txn, name->repository, &name->digest);

@@ -161,15 +161,15 @@ static void end_at(uint64_t *until_ms, uint64_t time_ms)
 }
 
 /* Unknown times count as recent: older versions did not record pulls, and not every pull is
- * recorded. Below LEVEL_RELEASES, apply ignores the pulls of platforms. */
+ * recorded. Below LEVEL_9, apply ignores the pulls of platforms. */
 static uint64_t last_use(const struct retention_input *input, uint64_t pushed_ms)
 {
     struct catalog_txn *txn = input->txn;
     const struct digest *digest = &input->record->digest;
-    uint64_t pulled_ms = stamp_time(txn, catalog_level(txn) < LEVEL_RELEASES
+    uint64_t pulled_ms = stamp_time(txn, catalog_level(txn) < LEVEL_9
                                              ? catalog_last_pull(txn, input->repository, digest)
                                              : image_last_pull(txn, input->repository, digest));
-    uint64_t since_ms = stamp_time(txn, catalog_level_since(txn, LEVEL_REMOTES));
+    uint64_t since_ms = stamp_time(txn, catalog_level_since(txn, LEVEL_5));
     uint64_t last_ms;
 
     pulled_ms += pulled_ms > 0 ? PULLS_APART_MS : 0;

@@ -35,14 +35,14 @@
 /* Leases of a repository to search for indexes, and manifests in these. */
 #define LEASES_MAX 10000u
 #define PARTS_MAX  10000u
-/* Below LEVEL_VERIFIED, the references of manifests are searched only down to these depths. */
+/* Below LEVEL_8, the references of manifests are searched only down to these depths. */
 #define LEASE_DEPTH_BEFORE 0u
 #define HOLD_DEPTH_BEFORE  1u
 
 /* --- the repository --------------------------------------------------------------------------- */
 
 /* Changes are counted in each repository, since others of the stage may get hundreds while this one
- * gets none. Returns false if fewer are stored, because the others were before LEVEL_RELEASES. */
+ * gets none. Returns false if fewer are stored, because the others were before LEVEL_9. */
 static bool find_revisions(struct protection *protection)
 {
     uint64_t left = protection->stage->keep_revisions;
@@ -69,7 +69,7 @@ static void read_stage(struct protection *protection)
 {
     const struct stage *stage = protection->stage;
 
-    if (stage->is_promotion_only && catalog_level(protection->txn) >= LEVEL_RELEASES) {
+    if (stage->is_promotion_only && catalog_level(protection->txn) >= LEVEL_9) {
         protection->releases = memory_alloc(sizeof *protection->releases);
         releases_open(protection->txn, stage, protection->repository, &ENVIRONMENT_NOW,
                       protection->releases);
@@ -139,7 +139,7 @@ static bool has_ended(const struct protection *protection, const struct lease *l
 
     if (protection->releases == NULL || lease->time_ms >= protection->window_ms ||
         !bytes_starts_with(lease->holder, BYTES_LITERAL(LEASE_REVISION)) ||
-        catalog_level(protection->txn) < LEVEL_RESILIENCE) {
+        catalog_level(protection->txn) < LEVEL_10) {
         return false;
     }
     tag = bytes_slice(lease->holder, sizeof LEASE_REVISION - 1, lease->holder.size);

@@ -171,7 +171,7 @@ static struct keep_verdict later(struct keep_verdict a, struct keep_verdict b)
     return a.reason == KEEP_REASON_NONE || (a.until_ms != 0 && b.until_ms > a.until_ms) ? b : a;
 }
 
-/* Below LEVEL_RELEASES, apply ignores pulls, protects only retired images, and ends the undo period
+/* Below LEVEL_9, apply ignores pulls, protects only retired images, and ends the undo period
  * at the time limit. */
 static struct keep_verdict judge_untagged_at_level_8(const struct question *question)
 {
@@ -264,7 +264,7 @@ static struct keep_verdict judge_untagged(const struct question *question)
     if (verdict.reason != KEEP_REASON_NONE) {
         return verdict;
     }
-    if (mode == DELETION_APPLIED && catalog_level(question->txn) < LEVEL_RELEASES) {
+    if (mode == DELETION_APPLIED && catalog_level(question->txn) < LEVEL_9) {
         return judge_untagged_at_level_8(question);
     }
     if (question->deletion->ignores_limit &&

@@ -40,7 +40,7 @@ enum deletion_mode {
     DELETION_EXPLAINED,
     DELETION_REQUESTED, /* A person has asked for it, so there is no wait after a restore. */
     /* Apply checks a proposal again. It leaves the wait after a restore to the proposer, and allows
-     * more below LEVEL_RELEASES. */
+     * more below LEVEL_9. */
     DELETION_APPLIED,
 };
 

@@ -17,7 +17,7 @@
  *   "v" period repository -> marks, the oldest first: 7 bytes of the name's SHA-256, and one byte
  *                            of 2 * severity + is_fixable
  *   "v" period "#singles" -> [day, the number that were used on it]
- *   "v" period pipeline stage vulnerability -> nothing (below LEVEL_VERIFIED) */
+ *   "v" period pipeline stage vulnerability -> nothing (below LEVEL_8) */
 
 #define MARKS     BYTES_LITERAL("v")
 #define DAY_MS    ((uint64_t)24 * 3600 * 1000)

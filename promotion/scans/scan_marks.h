@@ -37,7 +37,7 @@ void scan_marks_close(const struct command_context *context, struct scan_marks *
  * SCAN_SINGLES_MAX for this day. They are counted as used. */
 size_t scan_marks_take_singles(const struct command_context *context, size_t wanted);
 
-/* Below LEVEL_VERIFIED, a mark is for a whole stage, and has no severity. */
+/* Below LEVEL_8, a mark is for a whole stage, and has no severity. */
 bool scan_stage_is_marked(const struct command_context *context, const struct write_rule *rule,
                           struct bytes name);
 void scan_stage_mark(const struct command_context *context, const struct write_rule *rule,

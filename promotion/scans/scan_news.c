@@ -45,7 +45,7 @@ struct news {
     struct bytes scanner;
     size_t looks;
     json_t *before, *now; /* The details of the two results, if the catalog has their findings. */
-    /* Below LEVEL_VERIFIED: */
+    /* Below LEVEL_8: */
     json_t *known; /* By name: null if it was there before, else its worst entry. */
     json_t *fresh; /* The names of the latter, the worst first. */
 };
@@ -290,7 +290,7 @@ void scan_news_announce(const struct command_context *context, const struct dige
     json_decref(places);
 }
 
-/* --- below LEVEL_VERIFIED: only new vulnerabilities, once for each stage ---------------------- */
+/* --- below LEVEL_8: only new vulnerabilities, once for each stage ---------------------- */
 
 static void note_old(void *data, const struct scan_entry *entry)
 {
@@ -426,7 +426,7 @@ void apply_scan_record_with_news(const struct command_context *context, struct u
     apply_scan_record(context, body, outcome);
     if (news.before != NULL && outcome->error == OK) {
         news.now = read_details(&news);
-        if (catalog_level(context->txn) >= LEVEL_VERIFIED) {
+        if (catalog_level(context->txn) >= LEVEL_8) {
             json_t *changes = scan_changes(news.before, news.now);
 
             scan_news_announce(context, &news.digest, news.scanner, changes);

@@ -10,7 +10,7 @@
 
 struct command_context;
 
-/* In apply, from LEVEL_VERIFIED on, after a result was stored: write the audit records for a list
+/* In apply, from LEVEL_8 on, after a result was stored: write the audit records for a list
  * of scan_changes() (scan_changes.h). The list is borrowed, and may be NULL or malformed. Digest
  * and scanner must not be borrowed from the transaction. */
 void scan_news_announce(const struct command_context *context, const struct digest *digest,

@@ -14,7 +14,7 @@ struct catalog_txn;
 /* [{"pipeline", "what": "the gate 4eyes of stage prod", "because"}]. The caller owns the list. */
 json_t *shortfalls_find(struct catalog_txn *txn);
 /* The same, with a "remedy", for gates whose settings rely on something that passes only below
- * LEVEL_VERIFIED. They are also listed below that level, so that people can prepare. Also has
+ * LEVEL_8. They are also listed below that level, so that people can prepare. Also has
  * the gates at which one of the newest open promotions fails for an incomplete scan result. */
 json_t *shortfalls_find_outdated(struct catalog_txn *txn, uint64_t now_ms);
 /* The names of the pipelines that refuse the scanner's results if a worker of an earlier version

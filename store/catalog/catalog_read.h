@@ -30,7 +30,7 @@ void catalog_txn_hash(struct catalog_txn *txn, char text[65]);
 enum error catalog_repository_exists(struct catalog_txn *txn, struct bytes repository) MUST_USE;
 
 /* Does it have neither a manifest nor a link? An existing repository is only empty if its content
- * was removed before the cluster reached LEVEL_CLIENTS. */
+ * was removed before the cluster reached LEVEL_3. */
 bool catalog_repository_is_empty(struct catalog_txn *txn, struct bytes repository);
 
 /* OK when the repository links the blob. Manifests are not linked: see catalog_manifest(). */

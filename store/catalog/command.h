@@ -7,9 +7,9 @@
 /* Commands are the contents of the replicated log. Each is encoded as the msgpack array
  *   [version, kind, id (16 bytes), actor, request, body]
  * to which later feature levels append these fields:
- *   - from LEVEL_CLIENTS on, if a client caused the command: address
- *   - from LEVEL_PEOPLE on, if a job caused it: address, origin
- *   - from LEVEL_GUARANTEES on: address, origin, auth context
+ *   - from LEVEL_3 on, if a client caused the command: address
+ *   - from LEVEL_4 on, if a job caused it: address, origin
+ *   - from LEVEL_7 on: address, origin, auth context
  * The result of a command is the array
  *   [error name, text, index, body]
  *
@@ -287,14 +287,14 @@ void command_begin(struct buffer *out, enum command_kind kind, const struct comm
                    struct bytes actor);
 
 /* Add the address of the client that this thread is working for, if there is one and the buffer has
- * room. Only when the cluster's level is at least LEVEL_CLIENTS. */
+ * room. Only when the cluster's level is at least LEVEL_3. */
 void command_add_address(struct buffer *command);
 /* If the client is a job: add its address, or "", and its packed origin. Call it before
  * command_add_address(), which then adds nothing, and only if the cluster's level is at least
- * LEVEL_PEOPLE. */
+ * LEVEL_4. */
 void command_add_origin(struct buffer *command, struct bytes origin);
 /* Add a packed auth context, last of all, and only if the cluster's level is at least
- * LEVEL_GUARANTEES. */
+ * LEVEL_7. */
 void command_add_auth_context(struct buffer *command, struct bytes auth);
 
 /* Reads the kind of an encoded command. Returns ERROR_INVALID if the bytes are not a command. */

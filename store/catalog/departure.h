@@ -19,7 +19,7 @@ struct command_id;
 /* Its id; 0: there is none. The member may have left since. */
 uint64_t catalog_departing(struct catalog_txn *txn);
 
-/* Mark the member for DEPARTURE_MS, in place of any other. Needs LEVEL_RESILIENCE. */
+/* Mark the member for DEPARTURE_MS, in place of any other. Needs LEVEL_10. */
 void command_member_depart(struct buffer *out, const struct command_id *id, struct bytes actor,
                            uint64_t member);
 

@@ -62,32 +62,32 @@ bool catalog_releases_are_due(struct catalog_txn *txn)
 
 unsigned level_of_clients(void)
 {
-    return LEVEL_CLIENTS;
+    return LEVEL_3;
 }
 
 unsigned level_of_people(void)
 {
-    return LEVEL_PEOPLE;
+    return LEVEL_4;
 }
 
 unsigned level_of_operations(void)
 {
-    return LEVEL_OPERATIONS;
+    return LEVEL_6;
 }
 
 unsigned level_of_guarantees(void)
 {
-    return LEVEL_GUARANTEES;
+    return LEVEL_7;
 }
 
 unsigned level_of_verified(void)
 {
-    return LEVEL_VERIFIED;
+    return LEVEL_8;
 }
 
 unsigned level_of_releases(void)
 {
-    return LEVEL_RELEASES;
+    return LEVEL_9;
 }
 
 unsigned catalog_own_level(const struct catalog *catalog)
@@ -281,15 +281,15 @@ static void level_raise(const struct command_context *context)
         return;
     }
     for (level = catalog_level(txn) + 1; level <= range.lowest && level <= own; level++) {
-        if (level >= LEVEL_CLIENTS) {
+        if (level >= LEVEL_3) {
             struct table_key key = since_key(level);
 
             number_put(txn, TABLE_META, table_key_view(&key), context->stamp_ms);
         }
-        if (level == LEVEL_OPERATIONS && table_count(txn, TABLE_TAGS) > 0) {
+        if (level == LEVEL_6 && table_count(txn, TABLE_TAGS) > 0) {
             table_put(txn, TABLE_META, TAG_ORDER_KEY, BYTES_NONE);
         }
-        if (level == LEVEL_RELEASES && table_count(txn, TABLE_PROMOTIONS) > 0) {
+        if (level == LEVEL_9 && table_count(txn, TABLE_PROMOTIONS) > 0) {
             table_put(txn, TABLE_META, RELEASES_MIGRATION_KEY, BYTES_NONE);
         }
     }

@@ -22,14 +22,14 @@ struct catalog_txn;
  * an index names cannot be deleted, a repository ends with its last manifest, times in pipelines
  * may have an offset, and the '_' in a tag is the '+' of its version. There are also released
  * programs of level 2 (EVIDENCE_ALIASES_LEVEL). */
-#define LEVEL_CLIENTS 3u
+#define LEVEL_3 3u
 /* From this level on, people, groups and jobs may come from identity providers
  * (store/catalog/access/external_identities.h), a report of a removed account no longer passes a
  * gate, the audit trail shows leases that users end, and there is an index of persons' accounts. */
-#define LEVEL_PEOPLE 4u
+#define LEVEL_4 4u
 /* From this level on, remotes cache the images of other registries
  * (store/catalog/remotes/remotes.h), and the catalog has the last pull of each image. */
-#define LEVEL_REMOTES 5u
+#define LEVEL_5 5u
 /* From this level on:
  * - the CA between members can be replaced (store/catalog/access/authorities.h);
  * - the certificate for clients comes from the log (store/catalog/access/acme.h);
@@ -44,20 +44,20 @@ struct catalog_txn;
  *   images can be restored;
  * - repositories can be read-only (store/catalog/content/read_only.h), and settings change
  *   together (store/catalog/config/bundle.h). */
-#define LEVEL_OPERATIONS 6u
+#define LEVEL_6 6u
 /* The next three levels each change many rules of apply. Search for a constant to find them.
  * From this level on, apply keeps the rules that hold between features. */
-#define LEVEL_GUARANTEES 7u
+#define LEVEL_7 7u
 /* From this level on, apply refuses what it cannot check completely, such as an index that is
  * nested too deeply. */
-#define LEVEL_VERIFIED 8u
+#define LEVEL_8 8u
 /* The level of version 0.9. */
-#define LEVEL_RELEASES 9u
+#define LEVEL_9 9u
 /* The level of version 0.10. */
-#define LEVEL_RESILIENCE 10u
-#define LEVEL_MAX        1000000u
-#define VERSION_MAX      63
-#define LEVEL_TEXT_MAX   160
+#define LEVEL_10       10u
+#define LEVEL_MAX      1000000u
+#define VERSION_MAX    63
+#define LEVEL_TEXT_MAX 160
 
 /* NULL: this program does not know the kind. */
 const struct command_row *catalog_command_row(const struct catalog *catalog,
@@ -68,12 +68,12 @@ unsigned level_of_rows(const struct command_row *const *rows, size_t n);
 unsigned catalog_own_level(const struct catalog *catalog);
 /* The cluster's level in this view. */
 unsigned catalog_level(struct catalog_txn *txn);
-/* The log's time when the cluster reached the level; known from LEVEL_CLIENTS on, 0 for others. */
+/* The log's time when the cluster reached the level; known from LEVEL_3 on, 0 for others. */
 uint64_t catalog_level_since(struct catalog_txn *txn, unsigned level);
 /* Does the leader still have to propose releases.migrate? */
 bool catalog_releases_are_due(struct catalog_txn *txn);
 
-/* Returns LEVEL_CLIENTS, for body_level in command rows. */
+/* Returns LEVEL_3, for body_level in command rows. */
 unsigned level_of_clients(void);
 /* These return the later levels, for the same purpose. */
 unsigned level_of_people(void);
@@ -96,10 +96,10 @@ void command_member_announce(struct buffer *out, const struct command_id *id, st
 
 /* --- for the catalog's own files -------------------------------------------------------------- */
 
-/* In TABLE_META: tags from before LEVEL_OPERATIONS have no place in the order by time yet
+/* In TABLE_META: tags from before LEVEL_6 have no place in the order by time yet
  * (store/catalog/content/newest.c). */
 #define TAG_ORDER_KEY BYTES_LITERAL("tag-order-cursor")
-/* In TABLE_META: the releases from before LEVEL_RELEASES are not all recorded yet
+/* In TABLE_META: the releases from before LEVEL_9 are not all recorded yet
  * (promotion/lifecycle/release_migration.h). */
 #define RELEASES_MIGRATION_KEY BYTES_LITERAL("releases-cursor")
 

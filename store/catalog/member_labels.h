@@ -5,7 +5,7 @@
 #include "base/error.h"
 
 /* What an operator has said about a member: its site and zone, the size of its disk, and whether it
- * votes (docs/decisions/0074-zones.md). Members have labels from LEVEL_VERIFIED on. A struct of
+ * votes (docs/decisions/0074-zones.md). Members have labels from LEVEL_8 on. A struct of
  * zeros has the defaults. */
 
 struct unpacker;

@@ -14,12 +14,12 @@ struct unpacker;
 struct member_record {
     uint64_t id;
     struct bytes name; /* "node-1". */
-    /* "host:port" each. From LEVEL_OPERATIONS on the host may be a name: proposers must check the
+    /* "host:port" each. From LEVEL_6 on the host may be a name: proposers must check the
      * level, apply accepts any text. */
     struct bytes raft_address, data_address, client_address;
     uint64_t joined_index; /* Order of joining. */
     /* It votes, and has content only while others cannot: store/catalog/placement.h. From
-     * LEVEL_GUARANTEES on; a member keeps what it joined as. */
+     * LEVEL_7 on; a member keeps what it joined as. */
     bool is_witness;
     struct member_labels labels; /* Commands carry a struct label_change instead. */
 };

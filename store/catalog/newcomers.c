@@ -106,7 +106,7 @@ void newcomer_add(struct catalog_txn *txn, uint64_t id)
 {
     struct newcomers newcomers;
 
-    if (catalog_level(txn) < LEVEL_VERIFIED) {
+    if (catalog_level(txn) < LEVEL_8) {
         return;
     }
     newcomers_read(txn, &newcomers);

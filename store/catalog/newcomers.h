@@ -3,7 +3,7 @@
 
 #include "store/catalog/members.h"
 
-/* From LEVEL_VERIFIED on, a member that enlarges the cluster is a newcomer until it first announces
+/* From LEVEL_8 on, a member that enlarges the cluster is a newcomer until it first announces
  * its level, which it does once it has applied the log up to its own join. A newcomer does not
  * raise the number of copies that a push needs, so a join that is never finished stops no push.
  *
@@ -24,7 +24,7 @@ size_t catalog_newcomers(struct catalog_txn *txn, uint64_t out[MEMBERS_MAX]);
 /* --- for the catalog's own files -------------------------------------------------------------- */
 
 bool newcomer_is(struct catalog_txn *txn, uint64_t id);
-/* id is a new member. Does nothing below LEVEL_VERIFIED. */
+/* id is a new member. Does nothing below LEVEL_8. */
 void newcomer_add(struct catalog_txn *txn, uint64_t id);
 /* The member has announced itself, or left. Does nothing unless it is a newcomer. */
 void newcomer_remove(struct catalog_txn *txn, uint64_t id);

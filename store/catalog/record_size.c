@@ -38,7 +38,7 @@ void record_size_check(struct catalog_txn *txn, struct outcome *outcome)
     struct undo_change change;
 
     txn->catalog->has_put_large_record = false;
-    if (!may_have_one || catalog_level(txn) < LEVEL_RELEASES) {
+    if (!may_have_one || catalog_level(txn) < LEVEL_9) {
         return;
     }
     for (size_t end = undo->changes.size; undo_change_at(undo, end, &change); end = change.start) {

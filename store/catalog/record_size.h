@@ -1,7 +1,7 @@
 #ifndef STORE_CATALOG_RECORD_SIZE_H
 #define STORE_CATALOG_RECORD_SIZE_H
 
-/* The limit on the size of records, which holds for all commands from LEVEL_RELEASES on. */
+/* The limit on the size of records, which holds for all commands from LEVEL_9 on. */
 
 struct catalog_txn;
 struct outcome;

@@ -5,12 +5,12 @@
 #include "base/error.h"
 #include "store/catalog/table.h"
 
-/* Sites, from LEVEL_VERIFIED on (docs/decisions/0075-sites.md). A cluster has one active site,
+/* Sites, from LEVEL_8 on (docs/decisions/0075-sites.md). A cluster has one active site,
  * whose members vote and take the pushes, and at most one standby site, whose members apply the
  * same log and keep copies of their own.
  *
  * The active site is the one of the members that are not marked as standby. It has no record until
- * its settings or its role change for the first time. Below LEVEL_RELEASES, it also loses the
+ * its settings or its role change for the first time. Below LEVEL_9, it also loses the
  * record whenever it has no settings. The standby site always has one, also before its first member
  * joins. Only this module changes the roles, so a member's is_standby always agrees with its site's
  * record. */

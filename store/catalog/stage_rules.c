@@ -72,7 +72,7 @@ bool stage_overrules(struct catalog_txn *txn, struct bytes repository)
 {
     struct stage_rule rule;
 
-    if (are_apart(txn) || (txn->is_write && catalog_level(txn) < LEVEL_GUARANTEES)) {
+    if (are_apart(txn) || (txn->is_write && catalog_level(txn) < LEVEL_7)) {
         return false;
     }
     STAGE_RULE_FOR_EACH_NEAR (rule, txn, repository) {

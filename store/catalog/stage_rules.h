@@ -12,7 +12,7 @@
 enum write_mode {
     WRITE_OPEN,
     WRITE_PROMOTION_ONLY,
-    WRITE_REMOTE, /* From LEVEL_REMOTES on; in a pipeline: a stage that a remote fills. */
+    WRITE_REMOTE, /* From LEVEL_5 on; in a pipeline: a stage that a remote fills. */
 };
 
 /* The repository for the receipts of a stage is promotion-only too, but its stage is empty: it is
@@ -39,7 +39,7 @@ struct table_cursor stage_rule_cursor(struct catalog_txn *txn, struct bytes pipe
 bool stage_rule_next_near(struct table_cursor *cursor, struct bytes glob, struct stage_rule *out);
 
 /* For lookups that have found a virtual repository, an alias or a remote for the name: must it give
- * way to a promotion-only stage? Such overlaps date from before LEVEL_GUARANTEES; in apply the
+ * way to a promotion-only stage? Such overlaps date from before LEVEL_7; in apply the
  * answer is false below that level. One lookup in a cluster that has none. */
 bool stage_overrules(struct catalog_txn *txn, struct bytes repository);
 

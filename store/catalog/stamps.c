@@ -296,7 +296,7 @@ bool stamps_need_check(struct catalog_txn *txn, uint64_t now_ms)
 
 uint64_t stamp_next(struct catalog_txn *txn, uint64_t last_ms, uint64_t now_ms)
 {
-    if (catalog_level(txn) >= LEVEL_RELEASES && is_plain_time(now_ms)) {
+    if (catalog_level(txn) >= LEVEL_9 && is_plain_time(now_ms)) {
         struct clock_record clock;
 
         clock_read(txn, &clock);

@@ -43,7 +43,7 @@ uint64_t stamp_settled_time(struct catalog_txn *txn, uint64_t now_ms);
 
 /* Does the catalog need a command now to follow the clocks, even if nobody writes? */
 bool stamps_need_check(struct catalog_txn *txn, uint64_t now_ms);
-/* A command that does nothing else. It needs LEVEL_RELEASES. */
+/* A command that does nothing else. It needs LEVEL_9. */
 void command_clock_check(struct buffer *out, const struct command_id *id);
 
 /* In apply, before each command: its stamp. last_ms is that of the command before. */

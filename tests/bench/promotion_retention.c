@@ -119,7 +119,7 @@ static void set_up(struct load *load)
     apply(load, &command);
     command = new_command();
     id = next_id(load);
-    command_member_announce(&command, &id, BYTES_LITERAL("bench"), 1, LEVEL_OPERATIONS,
+    command_member_announce(&command, &id, BYTES_LITERAL("bench"), 1, LEVEL_6,
                             BYTES_LITERAL("1.0"));
     apply(load, &command);
     pack_array(&globs, 1);

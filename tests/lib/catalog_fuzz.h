@@ -29,7 +29,7 @@ struct fuzz {
     uint64_t seed;
     uint64_t ids;
     struct buffer last;   /* The previous command, for repetitions. */
-    bool carries_content; /* Most pushes have their bytes in the command: for LEVEL_GUARANTEES. */
+    bool carries_content; /* Most pushes have their bytes in the command: for LEVEL_7. */
 };
 
 /* The next number of the seed's sequence, less than `below`. */

@@ -3,7 +3,7 @@
 void mirror_fixture_init(struct catalog_fixture *fixture)
 {
     fixture_init(fixture);
-    fixture_set_level(fixture, LEVEL_OPERATIONS);
+    fixture_set_level(fixture, LEVEL_6);
     assert_int_equal(put_remote(fixture, "hub", HUB_SETTINGS), OK);
 }
 

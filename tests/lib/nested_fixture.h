@@ -16,7 +16,7 @@ enum error nested_put(struct catalog_fixture *fixture, const char *repository, u
 enum error nested_chain(struct catalog_fixture *fixture, const char *repository, unsigned depth);
 
 /* Push a chain of 8 indexes and the index 9, with the tag "deep", which lists the chain and then
- * the image 0. A cluster below LEVEL_VERIFIED can promote it, but no walk sees all of it. */
+ * the image 0. A cluster below LEVEL_8 can promote it, but no walk sees all of it. */
 void nested_beyond_limit(struct catalog_fixture *fixture, const char *repository);
 
 #endif

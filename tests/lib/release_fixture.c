@@ -318,8 +318,8 @@ struct release_result release_request_rollback_because(struct catalog_fixture *f
 
 void release_upgrade(struct catalog_fixture *fixture)
 {
-    shop_announce(fixture, 1, LEVEL_RELEASES);
-    shop_announce(fixture, 2, LEVEL_RELEASES);
+    shop_announce(fixture, 1, LEVEL_9);
+    shop_announce(fixture, 2, LEVEL_9);
 }
 
 size_t release_migrate(struct catalog_fixture *fixture, uint64_t work)

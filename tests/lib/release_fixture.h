@@ -56,7 +56,7 @@ void release_read_list(struct catalog_fixture *fixture, const char *stage, uint6
 enum release_state release_read_state(struct catalog_fixture *fixture, const char *stage,
                                       const struct digest *image);
 
-/* Raise the cluster to LEVEL_RELEASES. */
+/* Raise the cluster to LEVEL_9. */
 void release_upgrade(struct catalog_fixture *fixture);
 /* Migrate as the leader does, with this much work in each command. Returns their number. */
 size_t release_migrate(struct catalog_fixture *fixture, uint64_t work);

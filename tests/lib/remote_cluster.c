@@ -207,7 +207,7 @@ int remotes_setup(void **state)
         buffer_init(&command, COMMAND_SIZE_MAX);
         command_id_make(&id);
         command_member_announce(&command, &id, BYTES_LITERAL("node/x"), cluster.nodes[i].id,
-                                LEVEL_REMOTES, BYTES_LITERAL("1.0"));
+                                LEVEL_5, BYTES_LITERAL("1.0"));
         cluster_command(&command);
     }
     put_hub(60000, REMOTE_FOR_EVER);

@@ -12,7 +12,7 @@ enum error put_remote(struct catalog_fixture *fixture, const char *name, const c
 void remote_fixture_init(struct catalog_fixture *fixture)
 {
     fixture_init(fixture);
-    fixture_set_level(fixture, LEVEL_REMOTES);
+    fixture_set_level(fixture, LEVEL_5);
     assert_int_equal(put_remote(fixture, "hub", HUB_SETTINGS), OK);
 }
 

@@ -5,7 +5,7 @@
 #include "store/catalog/sites.h"
 #include "tests/lib/catalog_fixture.h"
 
-/* Members with labels, sites, and the holders of content, for a catalog at LEVEL_VERIFIED or later.
+/* Members with labels, sites, and the holders of content, for a catalog at LEVEL_8 or later.
  */
 
 /* A list of member ids, as the two arguments that functions take. */

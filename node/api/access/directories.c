@@ -151,7 +151,7 @@ static enum error check_level(struct api_call *call, const struct directory_sett
                       : settings->group_base[0] != '\0'      ? "group_base"
                                                              : NULL;
 
-    return key == NULL || catalog_level(call->txn) >= LEVEL_GUARANTEES
+    return key == NULL || catalog_level(call->txn) >= LEVEL_7
                ? OK
                : fail(call->why, ERROR_UNSUPPORTED,
                       "%s needs a newer version on all nodes: upgrade them first", key);

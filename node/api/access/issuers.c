@@ -240,7 +240,7 @@ static enum error check_level(struct api_call *call)
 {
     const char *key = issuer_new_setting(call->body);
 
-    return key == NULL || catalog_level(call->txn) >= LEVEL_GUARANTEES
+    return key == NULL || catalog_level(call->txn) >= LEVEL_7
                ? OK
                : fail(call->why, ERROR_UNSUPPORTED,
                       "%s needs a newer version on all nodes: upgrade them first", key);

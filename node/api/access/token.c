@@ -258,7 +258,7 @@ static enum error write_tokens(struct exchange *exchange, struct catalog_txn *tx
     /* Refresh tokens are issued only once all nodes support POST /token, which Docker uses to send
      * them. Robots get no refresh tokens, because their keys expire. */
     if (user.revision != 0 && exchange_login_key(exchange).size == 0 &&
-        exchange_job(exchange) == NULL && catalog_level(txn) >= LEVEL_CLIENTS &&
+        exchange_job(exchange) == NULL && catalog_level(txn) >= LEVEL_3 &&
         wants_refresh_token(exchange)) {
         (void)refresh_token_write(txn, &user, refresh);
     }

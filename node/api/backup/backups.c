@@ -73,7 +73,7 @@ static enum error backup_delete(struct api_call *call)
         return fail(call->why, ERROR_INVALID, "a backup is either complete or partial");
     }
     /* Below that level, a partial backup ends without a record of its time. */
-    if (is_partial && catalog_level(call->txn) >= LEVEL_VERIFIED) {
+    if (is_partial && catalog_level(call->txn) >= LEVEL_8) {
         command_backup_partial(call->command, call->id, call->actor, call->name,
                                catalog_bucket(call->txn, &bucket) ? bucket.keep_deleted_ms : 0);
     } else {

@@ -88,7 +88,7 @@ static enum error check_repair(struct exchange *exchange, struct catalog_txn *tx
         return fail(why, ERROR_INVALID, "Content-Length must be the content's size, %" PRIu64,
                     blob.size);
     }
-    if (catalog_level(txn) < LEVEL_VERIFIED) {
+    if (catalog_level(txn) < LEVEL_8) {
         return fail(why, ERROR_UNSUPPORTED,
                     "not all nodes support repairs yet: finish the upgrade, or use `caisson image "
                     "import --from-backup`");

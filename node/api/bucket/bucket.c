@@ -131,8 +131,7 @@ bool bucket_needs_claim(struct catalog_txn *txn, json_t *body)
     struct bucket_settings settings;
     struct reason why;
 
-    return catalog_level(txn) >= LEVEL_GUARANTEES &&
-           bucket_settings_read(body, &settings, &why) == OK &&
+    return catalog_level(txn) >= LEVEL_7 && bucket_settings_read(body, &settings, &why) == OK &&
            bucket_level_check(txn, &settings.record, &why) == OK &&
            is_elsewhere(txn, &settings.record) &&
            (!catalog_has_bucket(txn) || (catalog_owns_bucket(txn) && !has_objects(txn)));

@@ -82,7 +82,7 @@ static enum error ca_view(struct api_call *call)
                               authority_json(call->txn, former.certificate, former.replaced_ms));
     }
     call->answer = json_pack("{s:o, s:b, s:b}", "authorities", list, "rotates_keys",
-                             catalog_level(call->txn) >= LEVEL_RELEASES, "has_former_keys",
+                             catalog_level(call->txn) >= LEVEL_9, "has_former_keys",
                              catalog_keys_replaced(call->txn) > catalog_keys_forgotten(call->txn));
     return OK;
 }

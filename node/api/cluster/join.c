@@ -323,7 +323,7 @@ static enum error check_level(struct joining *joining, struct reason *why)
     wanted = catalog_level(&txn);
     level_describe(&txn, versions);
     catalog_read_end(&txn);
-    if (wanted < LEVEL_OPERATIONS &&
+    if (wanted < LEVEL_6 &&
         (address_is_name(joining->raft_address) || address_is_name(joining->data_address) ||
          address_is_name(joining->client_address))) {
         /* Or the first member has not announced its version yet, and the node should ask again. */
@@ -331,13 +331,13 @@ static enum error check_level(struct joining *joining, struct reason *why)
                     "some nodes run a version that cannot resolve host names: upgrade them first, "
                     "or give this node an IP address");
     }
-    if (wanted < LEVEL_GUARANTEES && joining->is_witness) {
+    if (wanted < LEVEL_7 && joining->is_witness) {
         return fail(
             why, ERROR_UNAVAILABLE,
             "some nodes run a version that does not support witnesses (%s): upgrade them first",
             versions);
     }
-    if (wanted < LEVEL_VERIFIED && !label_change_is_empty(&joining->labels)) {
+    if (wanted < LEVEL_8 && !label_change_is_empty(&joining->labels)) {
         return fail(why, ERROR_UNAVAILABLE,
                     "some nodes run a version that does not support zones, weights or nodes "
                     "without a vote (%s): upgrade them first",

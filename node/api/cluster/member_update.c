@@ -154,11 +154,11 @@ static enum error read_change(struct api_call *call, struct label_change *change
     if (label_change_is_empty(change)) {
         return fail(call->why, ERROR_INVALID, "specify at least one of zone, weight and votes");
     }
-    if (level < LEVEL_VERIFIED) {
+    if (level < LEVEL_8) {
         return fail(call->why, ERROR_UNSUPPORTED,
                     "zones, weights and nodes without a vote need feature level %u, and the "
                     "cluster has level %u: upgrade all nodes first",
-                    LEVEL_VERIFIED, level);
+                    LEVEL_8, level);
     }
     return OK;
 }

@@ -259,7 +259,7 @@ static enum error check_content(struct api_call *call, struct removal *removal)
     enum error error;
 
     if (!removal->is_announced && !exchange_is_dry_run(call->exchange) &&
-        catalog_level(call->txn) >= LEVEL_RESILIENCE) {
+        catalog_level(call->txn) >= LEVEL_10) {
         command_member_depart(call->command, call->id, call->actor, removal->member);
         removal->is_announced = call->starts_again = true;
         return OK;

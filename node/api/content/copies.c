@@ -197,7 +197,7 @@ static enum error read_store(struct api_call *call, enum content_store *store)
         return fail(call->why, ERROR_INVALID, "store must be disk, both or bucket");
     }
     /* Members of earlier levels cannot read such a command. */
-    if (*store != STORE_DISK && catalog_level(call->txn) < LEVEL_GUARANTEES) {
+    if (*store != STORE_DISK && catalog_level(call->txn) < LEVEL_7) {
         return fail(call->why, ERROR_INVALID,
                     "the cluster has no bucket: see `caisson bucket create`");
     }

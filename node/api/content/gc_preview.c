@@ -153,8 +153,7 @@ static json_t *waiting_json(const struct preview *preview, bool is_complete)
     catalog_collection_setting(preview->txn, &setting);
     duration_format_exact(setting.grace_ms, lease);
     return json_pack("{s:o, s:b, s:b, s:s}", "reasons", reasons, "is_complete", (int)is_complete,
-                     "can_release", (int)(catalog_level(preview->txn) >= LEVEL_RESILIENCE), "lease",
-                     lease);
+                     "can_release", (int)(catalog_level(preview->txn) >= LEVEL_10), "lease", lease);
 }
 
 json_t *gc_preview_json(struct worker *worker, struct catalog_txn *txn,

@@ -164,7 +164,7 @@ static enum error release_post(struct api_call *call)
 {
     struct release *release = call->state;
 
-    if (exchange_is_dry_run(call->exchange) || catalog_level(call->txn) < LEVEL_RESILIENCE) {
+    if (exchange_is_dry_run(call->exchange) || catalog_level(call->txn) < LEVEL_10) {
         /* This ends no wait, but the caller learns whether a release would be accepted. */
         command_collection_release(call->command, call->id, call->actor, 0);
     } else if (!release->has_stamp) {

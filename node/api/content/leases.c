@@ -192,7 +192,7 @@ static enum error check_right(struct api_call *call, struct bytes repository)
 /* Extending in apply leaves no moment in which a longer lease of somebody else could be lost. */
 static void extend(struct api_call *call, const struct lease *lease)
 {
-    (catalog_level(call->txn) >= LEVEL_GUARANTEES ? command_lease_extend : command_lease_put)(
+    (catalog_level(call->txn) >= LEVEL_7 ? command_lease_extend : command_lease_put)(
         call->command, call->id, call->actor, lease);
 }
 
@@ -273,7 +273,7 @@ static void sync_found(struct api_call *call, const struct request *request, str
                                     bytes_equal_string(api_query(call, "finishes"), "true")};
     uint64_t now_ms = lease->until_ms - request->for_ms,
              end_ms = catalog_lease_end(call->txn, lease);
-    bool has_holders = catalog_level(call->txn) >= LEVEL_RELEASES,
+    bool has_holders = catalog_level(call->txn) >= LEVEL_9,
          is_due = end_ms <= now_ms + request->for_ms / 2,
          is_live = end_ms > now_ms || catalog_lease_accounts(call->txn, lease).size > 0;
 

@@ -318,7 +318,7 @@ static enum error read_request(const struct exchange *exchange, struct catalog_t
             read_patterns(exchange, "repositories", repositories_check, &reader->repositories, why);
     }
     /* An empty list would say that nothing has happened. */
-    if (error == OK && catalog_level(txn) < LEVEL_GUARANTEES) {
+    if (error == OK && catalog_level(txn) < LEVEL_7) {
         error = fail(why, ERROR_UNAVAILABLE,
                      "the event log starts when all nodes run this version: see caisson node list");
     }

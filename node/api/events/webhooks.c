@@ -292,8 +292,7 @@ enum error webhook_put(struct api_call *call)
     enum error error = body_read(call->txn, call->name, call->body, &body, call->why);
     bool is_of_gate = false;
 
-    if (error == OK && body.record.min_severity.size > 0 &&
-        catalog_level(call->txn) < LEVEL_VERIFIED) {
+    if (error == OK && body.record.min_severity.size > 0 && catalog_level(call->txn) < LEVEL_8) {
         error = fail(call->why, ERROR_INVALID,
                      "not all nodes support min_severity yet: finish the upgrade, or omit it");
     }

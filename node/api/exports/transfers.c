@@ -15,7 +15,7 @@
 
 void transfer_record(struct api_call *call, const struct transfer_note *note)
 {
-    if (catalog_level(call->txn) >= LEVEL_GUARANTEES) {
+    if (catalog_level(call->txn) >= LEVEL_7) {
         command_transfer_note(call->command, call->id, call->actor, note);
     }
 }

@@ -186,7 +186,7 @@ bool tags_stamp_read(struct catalog_txn *txn, struct bytes repository, struct ta
     struct newest_place newest;
     struct usage usage;
 
-    if (catalog_level(txn) < LEVEL_OPERATIONS || catalog_order_is_due(txn) ||
+    if (catalog_level(txn) < LEVEL_6 || catalog_order_is_due(txn) ||
         catalog_repository(txn, repository, &record) != OK) {
         return false; /* The newest tag cannot be looked up. */
     }

@@ -77,7 +77,7 @@ static void drop_new_terms(struct promotion_call *call)
     struct catalog_txn txn;
 
     catalog_read(exchange_worker(call->exchange)->catalog, &txn);
-    call->body.request.rollback.is_chosen &= catalog_level(&txn) >= LEVEL_RESILIENCE;
+    call->body.request.rollback.is_chosen &= catalog_level(&txn) >= LEVEL_10;
     catalog_read_end(&txn);
 }
 

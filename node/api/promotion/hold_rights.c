@@ -163,7 +163,7 @@ enum error hold_check_new(struct api_call *call, struct hold *hold)
                     BYTES_ARG(call->actor),
                     hold->kind == HOLD_FREEZE ? "caisson hold create" : "the option");
     }
-    if (hold->is_of_team && catalog_level(call->txn) < LEVEL_RELEASES) {
+    if (hold->is_of_team && catalog_level(call->txn) < LEVEL_9) {
         return fail(
             call->why, ERROR_DENIED,
             "until all nodes are upgraded, only administrators of the cluster can set holds");

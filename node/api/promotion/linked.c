@@ -58,11 +58,11 @@ enum error linked_call_begin_create(struct promotion_call *call, struct reason *
     catalog_read(exchange_worker(call->exchange)->catalog, &txn);
     level = catalog_level(&txn);
     catalog_read_end(&txn);
-    if (call->body.stages.n > 1 && level < LEVEL_VERIFIED) {
+    if (call->body.stages.n > 1 && level < LEVEL_8) {
         return fail(why, ERROR_UNSUPPORTED,
                     "a promotion to several stages requires feature level %d: upgrade all nodes "
                     "first, or request a promotion for each stage",
-                    LEVEL_VERIFIED);
+                    LEVEL_8);
     }
     call->linked = linked_call_make(call->body.stages.n);
     return OK;
@@ -222,7 +222,7 @@ size_t linked_call_index(const struct promotion_call *call)
     return call->linked != NULL ? json_array_size(call->linked->promotions) : 0;
 }
 
-/* Below LEVEL_RESILIENCE, and for keys of that time, the result has only the first id, so the
+/* Below LEVEL_10, and for keys of that time, the result has only the first id, so the
  * others are read from the record. If that was just removed, the id is empty, and the call answers
  * that it is unknown. */
 static void find_next_created(struct promotion_call *call, size_t index)

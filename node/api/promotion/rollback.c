@@ -127,9 +127,9 @@ enum error rollback_read_choice(struct api_call *call, const struct pipeline *pi
     exchange_view_access(call->exchange, call->txn, &access);
     part->instant = ENVIRONMENT_NOW;
     error = error != OK ? error : check_wish(&wish, key, call->why);
-    /* Below LEVEL_RELEASES, a rollback does not record its revision. Its request is compared. */
+    /* Below LEVEL_9, a rollback does not record its revision. Its request is compared. */
     if (error == OK && key.size > 0 && seen == 0 &&
-        (wish.revision == 0 || catalog_level(call->txn) >= LEVEL_RELEASES)) {
+        (wish.revision == 0 || catalog_level(call->txn) >= LEVEL_9)) {
         outcome = find_earlier(call, &wish, key, ids);
     }
     if (error == OK && outcome == NULL) {
@@ -360,16 +360,15 @@ static json_t *releases_json(const struct survey *survey, const struct pipeline 
         withdrawn_stops_json(call->exchange, call->txn, pipeline, stage, survey->withdrawn),
         "holds_automatic", (int)stage->is_automatic, "preview_index",
         (json_int_t)catalog_txn_index(call->txn), "revision_is_chosen",
-        catalog_level(call->txn) >= LEVEL_RESILIENCE
-            ? json_boolean(api_query(call, "revision").size > 0)
-            : NULL);
+        catalog_level(call->txn) >= LEVEL_10 ? json_boolean(api_query(call, "revision").size > 0)
+                                             : NULL);
 }
 
 enum error rollback_survey(struct api_call *call, const struct pipeline *pipeline,
                            const struct environment_part *part,
                            const struct rollback_choice *choice, json_t **out)
 {
-    bool has_releases = catalog_level(call->txn) >= LEVEL_RELEASES;
+    bool has_releases = catalog_level(call->txn) >= LEVEL_9;
     struct survey survey = {
         .call = call,
         .choice = choice,

@@ -123,7 +123,7 @@ static enum error propose_report(struct api_call *call, const struct report *rep
     enum error error = OK;
 
     /* Until all members can store a scope, a report is about the digest alone. */
-    if (repository.size > 0 && catalog_level(call->txn) >= LEVEL_RELEASES) {
+    if (repository.size > 0 && catalog_level(call->txn) >= LEVEL_9) {
         scope = verdict_scope_of(call->txn, repository, &memory);
         error = check_scope(call, &scope, &report->digest);
     }

@@ -154,7 +154,7 @@ static enum error rename_begin(struct api_call *call)
     to = bytes_of_string(renaming->to);
     error = error != OK ? error : check_holds(call, from, to);
     error = error != OK ? error : check_holds_of_stages(call, from, to);
-    if (error == OK && catalog_level(call->txn) < LEVEL_RELEASES) { /* Later, apply checks it. */
+    if (error == OK && catalog_level(call->txn) < LEVEL_9) { /* Later, apply checks it. */
         error = deny_rules_check_rename(call->txn, from, to, call->why);
     }
     if (error == OK && exchange_is_dry_run(call->exchange)) {

@@ -169,10 +169,10 @@ static enum error unused_delete(struct api_call *call, const struct digest *dige
                                 .ignores_limit = true};
     uint64_t untagged_ms = untagged_since(call->txn, call->name, digest);
 
-    if (catalog_level(call->txn) < LEVEL_RESILIENCE) {
+    if (catalog_level(call->txn) < LEVEL_10) {
         return fail(call->why, ERROR_UNSUPPORTED,
                     "deleting only unused images needs feature level %u: upgrade all nodes first",
-                    LEVEL_RESILIENCE);
+                    LEVEL_10);
     }
     request->since_ms = catalog_last_stamp(call->txn) + 1;
     request->sum = (struct removal_result){.is_done = true};

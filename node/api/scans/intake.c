@@ -226,7 +226,7 @@ struct signed_state {
     struct scan_reduced result;
     struct buffer installed; /* The result's, which only borrows it. */
     struct scan_unchanged_list same;
-    /* From LEVEL_VERIFIED on, a result is stored as blobs:
+    /* From LEVEL_8 on, a result is stored as blobs:
      *
      *   read it --> save the blobs --> load the findings before it --> compare --> propose */
     bool has_blobs, is_saved;
@@ -297,7 +297,7 @@ static enum error check_database(struct api_call *call, uint64_t built_ms)
     struct scanner_record scanner;
     struct digest digest;
 
-    if (text.size == 0 || catalog_level(call->txn) < LEVEL_VERIFIED) {
+    if (text.size == 0 || catalog_level(call->txn) < LEVEL_8) {
         return OK;
     }
     if (digest_parse(text, &digest) != OK) {
@@ -317,7 +317,7 @@ static enum error signed_change(struct api_call *call, api_step write)
 
     if (state->envelope.data == NULL) {
         state->envelope = call->text.size > 0 ? call->text : BYTES_LITERAL("");
-        state->has_blobs = catalog_level(call->txn) >= LEVEL_VERIFIED;
+        state->has_blobs = catalog_level(call->txn) >= LEVEL_8;
         call->work = signed_read;
         return OK;
     }

@@ -137,7 +137,7 @@ static uint64_t usable_database_ms(const struct scheduler_view *view,
 {
     uint64_t built_ms = question->greeting.database_ms;
 
-    return question->names_databases && catalog_level(view->txn) >= LEVEL_VERIFIED &&
+    return question->names_databases && catalog_level(view->txn) >= LEVEL_8 &&
                    scanner_database_is_replaced(&view->scanner, &question->database, built_ms)
                ? 0
                : built_ms;
@@ -151,7 +151,7 @@ static enum error record_loaded(struct api_call *call, const struct scanner_reco
     struct scheduler_view view;
     enum error error = read_loaded(call, scanner, &loaded);
 
-    if (error != OK || catalog_level(call->txn) < LEVEL_VERIFIED) {
+    if (error != OK || catalog_level(call->txn) < LEVEL_8) {
         return error;
     }
     scan_queue_enter(call->worker->upkeep->scans, &visit);
@@ -216,7 +216,7 @@ static json_t *job_json(const struct scheduler_view *view, const struct scan_job
                   json_of_text_or_null(job->fingerprint), "until", json_of_time(until_ms));
     struct buffer key;
 
-    if (catalog_level(view->txn) >= LEVEL_VERIFIED) {
+    if (catalog_level(view->txn) >= LEVEL_8) {
         json_object_set_new(object, "gates_know_gaps", json_true());
     }
     if (!reads_layers) {

@@ -357,7 +357,7 @@ static enum need find_need(struct acme *acme, struct buffer *sealed)
     bool has_one;
 
     catalog_read(acme->worker->catalog, &txn);
-    if (catalog_level(&txn) < LEVEL_OPERATIONS) {
+    if (catalog_level(&txn) < LEVEL_6) {
         need = NEED_NOTHING;
     } else if (catalog_acme(&txn, ACME_ACCOUNT, &account) != OK) {
         need = NEED_ACCOUNT;

@@ -243,7 +243,7 @@ static void batch_tell(struct copy_trimmer *trimmer)
         evidence[i] = trimmer->batch[i].evidence;
     }
     catalog_read(trimmer->worker->catalog, &txn);
-    if (catalog_level(&txn) >= LEVEL_VERIFIED) {
+    if (catalog_level(&txn) >= LEVEL_8) {
         command_blob_release_confirmed(periodic_command(&trimmer->propose), &trimmer->propose.id,
                                        self, digests, evidence, trimmer->n);
     } else {

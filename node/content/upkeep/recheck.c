@@ -334,7 +334,7 @@ static uint64_t interval_ms(struct catalog_txn *txn, const struct identity_provi
                  ? directory_recheck_ms(object)
                  : DIRECTORY_RECHECK_MS;
         json_decref(object);
-    } else if (catalog_level(txn) >= LEVEL_GUARANTEES && issuer_is_for_people(provider) &&
+    } else if (catalog_level(txn) >= LEVEL_7 && issuer_is_for_people(provider) &&
                issuer_open(provider, &issuer)) {
         ms = refresh_recheck_ms(&issuer);
         issuer_release(&issuer);

@@ -111,7 +111,7 @@ static void take(struct reporter *reporter, bool is_leader)
             tally_take(reporter->tallies[(reporter->turn + i) % reporter->n_tallies],
                        reporter->sums + reporter->n_sums, STATISTICS_ADD_MAX - reporter->n_sums);
     }
-    if (catalog_level(&txn) < LEVEL_GUARANTEES) { /* The log cannot take them yet. */
+    if (catalog_level(&txn) < LEVEL_7) { /* The log cannot take them yet. */
         reporter->n_sums = 0;
     }
     catalog_read_end(&txn);

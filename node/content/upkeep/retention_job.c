@@ -301,7 +301,7 @@ static bool may_remove(struct retention_job *retention)
     catalog_read(retention->worker->catalog, &txn);
     level = catalog_level(&txn);
     catalog_read_end(&txn);
-    return level >= LEVEL_OPERATIONS &&
+    return level >= LEVEL_6 &&
            (deletion_time_waits_until(retention->worker) == 0 || has_request(retention));
 }
 

@@ -139,7 +139,7 @@ static bool is_too_new(struct announcer *announcer, struct catalog_txn *txn)
     const struct own_member *self = &announcer->self;
     bool is_too_new = (address_is_name(self->raft_address) || address_is_name(self->data_address) ||
                        address_is_name(self->client_address)) &&
-                      catalog_level(txn) < LEVEL_OPERATIONS;
+                      catalog_level(txn) < LEVEL_6;
 
     if (is_too_new && !announcer->has_warned) {
         LOG_WARN("this node's address is a host name: it is announced to the other nodes when all "
@@ -178,7 +178,7 @@ void announcer_tick(struct announcer *announcer)
             propose(announcer, &member, true);
         } else if (!is_too_new(announcer, &txn) && correct_addresses(announcer, &member)) {
             propose(announcer, &member, false);
-        } else if (catalog_level(&txn) >= LEVEL_VERIFIED) {
+        } else if (catalog_level(&txn) >= LEVEL_8) {
             correct_zone(announcer, &member);
         }
     }

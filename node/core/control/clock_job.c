@@ -35,7 +35,7 @@ static void tick(struct periodic *job)
     control_status(worker->control, &status);
     catalog_read(worker->catalog, &txn);
     log_time_tell(worker->log_time, catalog_last_stamp(&txn), status.clock_offset_ms);
-    is_due = periodic_leads(job) && catalog_level(&txn) >= LEVEL_RELEASES &&
+    is_due = periodic_leads(job) && catalog_level(&txn) >= LEVEL_9 &&
              stamps_need_check(&txn, agreed_time_ms(worker));
     catalog_read_end(&txn);
     deletion_time_tell(worker, clock->log_ms);

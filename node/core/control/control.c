@@ -425,10 +425,10 @@ static enum error add_client(struct control *control, struct buffer *command,
     if (buffer_status(command) != OK || buffer_status(auth) != OK) {
         return ERROR_TOO_LARGE;
     }
-    if (has_level(control, LEVEL_CLIENTS)) {
+    if (has_level(control, LEVEL_3)) {
         command_add_address(command);
     }
-    if (auth->size > 0 && has_level(control, LEVEL_GUARANTEES)) {
+    if (auth->size > 0 && has_level(control, LEVEL_7)) {
         command_add_auth_context(command, buffer_view(auth));
     }
     return buffer_status(command);

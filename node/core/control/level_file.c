@@ -45,8 +45,8 @@ void level_file_update(const char *data_dir, struct catalog *catalog, unsigned *
     catalog_read(catalog, &txn);
     level = catalog_level(&txn);
     catalog_read_end(&txn);
-    /* Every program that reads the file supports the levels before LEVEL_RELEASES. */
-    if (level <= *known || level < LEVEL_RELEASES) {
+    /* Every program that reads the file supports the levels before LEVEL_9. */
+    if (level <= *known || level < LEVEL_9) {
         return;
     }
     *known = level;

@@ -21,7 +21,7 @@ void job_origin_add(struct exchange *exchange, struct buffer *command)
         return;
     }
     catalog_read(exchange_worker(exchange)->catalog, &txn);
-    is_known = catalog_level(&txn) >= LEVEL_PEOPLE;
+    is_known = catalog_level(&txn) >= LEVEL_4;
     catalog_read_end(&txn);
     if (is_known) {
         buffer_init(&origin, ORIGIN_SIZE_MAX);

@@ -1,5 +1,5 @@
 /* TABLE_ACCOUNTS: person, account -> "1". The first lookup after the cluster has reached
- * LEVEL_PEOPLE fills the table from all users, and records that in TABLE_META. */
+ * LEVEL_4 fills the table from all users, and records that in TABLE_META. */
 
 #include "store/catalog/access/accounts.h"
 
@@ -34,7 +34,7 @@ bool accounts_exist(struct catalog_txn *txn, struct bytes person)
     struct table_key prefix = key_of_names(person, BYTES_NONE), first;
     struct user_record user;
 
-    if (catalog_level(txn) < LEVEL_PEOPLE) {
+    if (catalog_level(txn) < LEVEL_4) {
         USER_FOR_EACH (user, txn) {
             if (bytes_equal(user.person, person)) {
                 return true;

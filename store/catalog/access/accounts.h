@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "store/catalog/table.h"
 
-/* The persons who have accounts under other names. From LEVEL_PEOPLE on this is an index, so that
+/* The persons who have accounts under other names. From LEVEL_4 on this is an index, so that
  * creating an account or robot takes as long with 100,000 users as with ten. Only for apply. */
 
 /* Does this person own an account with another name? */

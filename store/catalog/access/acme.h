@@ -5,7 +5,7 @@
 #include "base/error.h"
 
 /* The cluster's account at an ACME certificate authority (node/cluster/acme/), and the certificate
- * from there that all members show clients. From LEVEL_OPERATIONS on. */
+ * from there that all members show clients. From LEVEL_6 on. */
 
 struct catalog_txn;
 struct command_id;

@@ -8,7 +8,7 @@
 #include "store/catalog/access/sessions.h"
 
 /* An auth context states why a node let a request through: the caller, the credential that was
- * presented, and the rights that the node relied on. From LEVEL_GUARANTEES on, each command that a
+ * presented, and the rights that the node relied on. From LEVEL_7 on, each command that a
  * client causes carries one, and apply checks it before the command runs. So login and rights count
  * at the command's place in the log, however slow the request was and however far its node was
  * behind. */

@@ -165,7 +165,7 @@ static void keep_newest(struct catalog_txn *txn, enum table table, uint64_t n)
 }
 
 /* Also ends the trust in the keys that were replaced with them. There are no such keys below
- * LEVEL_RELEASES. */
+ * LEVEL_9. */
 static void forget_former_cas(struct catalog_txn *txn)
 {
     keep_newest(txn, TABLE_FORMER_CAS, 0);
@@ -192,7 +192,7 @@ static void replace(const struct command_context *context, const struct cluster_
     pack_string(&former, bridge);
     pack_uint(&former, context->stamp_ms);
     CHECK(buffer_status(&former) == OK);
-    if (catalog_level(context->txn) >= LEVEL_RELEASES) {
+    if (catalog_level(context->txn) >= LEVEL_9) {
         seal_secret_replace(context->txn, context->stamp_ms);
     } else {
         seal_secret_keep(context->txn);
@@ -354,7 +354,7 @@ void apply_ca_forget(const struct command_context *context, struct unpacker *bod
             late);
         return;
     }
-    if (catalog_level(context->txn) >= LEVEL_RELEASES) {
+    if (catalog_level(context->txn) >= LEVEL_9) {
         join_tokens_forget(context->txn, last_replacement(context->txn));
     }
     forget_former_cas(context->txn);

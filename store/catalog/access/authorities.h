@@ -9,11 +9,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Certificates between members, from LEVEL_OPERATIONS on: the former CAs, and each member's report
+/* Certificates between members, from LEVEL_6 on: the former CAs, and each member's report
  * about its certificates. The present CA is in struct cluster_record.
  *
  * A former CA signs nothing, but members trust it until it is forgotten, so that a member that was
- * away during the change, or has an older join token, can still connect. From LEVEL_RELEASES on,
+ * away during the change, or has an older join token, can still connect. From LEVEL_9 on,
  * the keys for sessions, tokens and sealed texts are replaced and forgotten with the CA
  * (store/catalog/access/seal_secrets.h). */
 

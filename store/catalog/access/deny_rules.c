@@ -186,7 +186,7 @@ void deny_rules_keep(struct catalog_txn *txn, const struct user_record *user)
     struct rules rules = {.n = 0};
     struct buffer packed;
 
-    if (catalog_level(txn) < LEVEL_RELEASES || !has_provider(txn, user->name)) {
+    if (catalog_level(txn) < LEVEL_9 || !has_provider(txn, user->name)) {
         return;
     }
     add_rules(&rules, BYTES_NONE, user->bindings);

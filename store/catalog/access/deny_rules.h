@@ -10,7 +10,7 @@
  *
  * - A rename is refused if a deny rule applies to the old name, but not to the new one.
  * - A deleted user of a directory or an issuer gets a new account at their next login. From
- *   LEVEL_RELEASES on, that account starts with the deny rules of the deleted one.
+ *   LEVEL_9 on, that account starts with the deny rules of the deleted one.
  * - Whoever deletes a group, or removes a member, is warned about the group's deny rules. */
 
 struct catalog_txn;

@@ -144,14 +144,14 @@ bool catalog_provider_has_people(struct catalog_txn *txn, struct bytes provider,
 
 size_t external_groups_most(struct catalog_txn *txn)
 {
-    return catalog_level(txn) >= LEVEL_GUARANTEES ? EXTERNAL_CLAIMED_MAX : EXTERNAL_GROUPS_MAX;
+    return catalog_level(txn) >= LEVEL_7 ? EXTERNAL_CLAIMED_MAX : EXTERNAL_GROUPS_MAX;
 }
 
 struct bytes external_name_here(struct catalog_txn *txn, struct bytes user, char *text)
 {
     struct bytes similar = account_name_find(txn, TABLE_USERS, user, text);
 
-    return similar.size > 0 && catalog_level(txn) >= LEVEL_GUARANTEES ? similar : user;
+    return similar.size > 0 && catalog_level(txn) >= LEVEL_7 ? similar : user;
 }
 
 enum error external_name_check(struct catalog_txn *txn, struct bytes user, struct bytes provider,
@@ -446,7 +446,7 @@ void apply_external_link(const struct command_context *context, struct unpacker 
     }
     if (catalog_external_identity(context->txn, person.user, person.provider, &old) == OK) {
         if (bytes_equal(person.id, old.id) ||
-            (person.id.size == 0 && catalog_level(context->txn) < LEVEL_REMOTES)) {
+            (person.id.size == 0 && catalog_level(context->txn) < LEVEL_5)) {
             return; /* Nothing to change. */
         }
         person_remove(context->txn, &old);

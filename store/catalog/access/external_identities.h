@@ -20,12 +20,11 @@ struct command_id;
 struct names;
 struct outcome;
 
-#define EXTERNAL_ID_MAX     200u /* Bytes of an id; its form depends on the kind of provider. */
-#define EXTERNAL_GROUP_SIZE 16u
-#define EXTERNAL_GROUPS_MAX 256u /* Mapped groups of one person in outside.check. */
-#define EXTERNAL_CLAIMED_MAX                                                                       \
-    1000u                       /* In other commands, from LEVEL_GUARANTEES on: all there can be. */
-#define EXTERNAL_CHECK_MAX 100u /* People in one outside.check. */
+#define EXTERNAL_ID_MAX      200u /* Bytes of an id; its form depends on the kind of provider. */
+#define EXTERNAL_GROUP_SIZE  16u
+#define EXTERNAL_GROUPS_MAX  256u  /* Mapped groups of one person in outside.check. */
+#define EXTERNAL_CLAIMED_MAX 1000u /* In other commands, from LEVEL_7 on: all there can be. */
+#define EXTERNAL_CHECK_MAX   100u  /* People in one outside.check. */
 
 /* A person as the provider describes them. */
 struct external_identity {
@@ -77,7 +76,7 @@ void command_external_check(struct buffer *out, const struct command_id *id, str
                             size_t n);
 /* An administrator links a user to a person of the provider: by this id or, if it is empty, by the
  * user's name at the next login. An empty id also replaces a known one, because the person may have
- * been deleted and created again there; not so below LEVEL_REMOTES. */
+ * been deleted and created again there; not so below LEVEL_5. */
 void command_external_link(struct buffer *out, const struct command_id *id, struct bytes actor,
                            struct bytes user, struct bytes provider, struct bytes external_id);
 void command_external_unlink(struct buffer *out, const struct command_id *id, struct bytes actor,

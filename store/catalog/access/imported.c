@@ -50,7 +50,7 @@ void apply_user_import(const struct command_context *context, struct unpacker *b
     unpack_array_of(body, 2);
     user_fields_unpack(body, &user);
     hash = unpack_string(body, BCRYPT_SIZE);
-    if (!body_check(body, outcome) || !user_fields_check(&user, LEVEL_CLIENTS, outcome) ||
+    if (!body_check(body, outcome) || !user_fields_check(&user, LEVEL_3, outcome) ||
         !rights_fit_level(user.bindings, catalog_level(context->txn), outcome)) {
         return;
     }
@@ -107,7 +107,7 @@ void apply_user_rehash(const struct command_context *context, struct unpacker *b
     }
     user.bindings = old.bindings;
     user.person = old.person;
-    if (user_fields_check(&user, LEVEL_CLIENTS, outcome)) {
+    if (user_fields_check(&user, LEVEL_3, outcome)) {
         then.stamp_ms = old.revision; /* The password is the same, so tokens stay valid. */
         user_store(&then, &user);
     }

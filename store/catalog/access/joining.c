@@ -87,7 +87,7 @@ void member_join(const struct command_context *context, struct member_record *me
     /* Retire the other one last: otherwise the level could rise while neither of the two counts,
      * and shut out a program that was compatible until then. Earlier versions, below this level,
      * did it first. */
-    bool is_retired_last = catalog_level(context->txn) >= LEVEL_OPERATIONS;
+    bool is_retired_last = catalog_level(context->txn) >= LEVEL_6;
 
     if (namesake != 0 && !is_retired_last) {
         member_retire(context, namesake);
@@ -311,7 +311,7 @@ void apply_join_token_put(const struct command_context *context, struct unpacker
                            "a join token requires a SHA-256 hash and at least one use");
         return;
     }
-    if (catalog_level(context->txn) >= LEVEL_RELEASES) {
+    if (catalog_level(context->txn) >= LEVEL_9) {
         token.created_ms = context->stamp_ms;
         token.creator = creator_of(context);
     }
@@ -388,11 +388,10 @@ static bool token_spend(const struct command_context *context, struct bytes sha2
     (void)outcome_fail(
         outcome, ERROR_DENIED,
         "the join token is unknown, used up or expired%s: create a new one with '%s'",
-        catalog_level(context->txn) >= LEVEL_RELEASES
-            ? ", or its creator is no longer an administrator"
-            : "",
-        catalog_level(context->txn) >= LEVEL_GUARANTEES ? "caisson join-token create"
-                                                        : "caisson cluster token create");
+        catalog_level(context->txn) >= LEVEL_9 ? ", or its creator is no longer an administrator"
+                                               : "",
+        catalog_level(context->txn) >= LEVEL_7 ? "caisson join-token create"
+                                               : "caisson cluster token create");
     return false;
 }
 
@@ -448,8 +447,8 @@ void apply_member_put(const struct command_context *context, struct unpacker *bo
     struct unpacker ahead = *body;
     size_t n_fields = unpack_array(&ahead);
     unsigned level = catalog_level(context->txn);
-    bool has_labels = n_fields == 4 && level >= LEVEL_VERIFIED;
-    bool has_kind = has_labels || (n_fields == 3 && level >= LEVEL_GUARANTEES);
+    bool has_labels = n_fields == 4 && level >= LEVEL_8;
+    bool has_kind = has_labels || (n_fields == 3 && level >= LEVEL_7);
     struct label_change labels = {.votes = VOTES_KEEP};
     struct bytes sha256;
 

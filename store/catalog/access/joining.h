@@ -17,7 +17,7 @@ struct user_record;
 bool catalog_join_token_is_good(struct catalog_txn *txn, const uint8_t sha256[32], uint64_t now_ms);
 
 /* A new member gets the labels of the member that it replaces, changed by labels. A present member
- * keeps its own. labels may be NULL, and must be empty below LEVEL_VERIFIED. The result may have
+ * keeps its own. labels may be NULL, and must be empty below LEVEL_8. The result may have
  * the errors of member.update. */
 void command_member_put(struct buffer *out, const struct command_id *id, struct bytes actor,
                         const struct member_record *member, struct bytes join_token_sha256,
@@ -42,7 +42,7 @@ void command_cluster_create(struct buffer *out, const struct command_id *id,
 
 struct join_token_record {
     uint64_t expires_ms, uses; /* uses: the remaining ones. */
-    /* From LEVEL_RELEASES on: the stamp of join-token.put, and the administrator who asked for it.
+    /* From LEVEL_9 on: the stamp of join-token.put, and the administrator who asked for it.
      * The name is borrowed. It is empty for the token of a new cluster, and if the caller was not
      * logged in. */
     uint64_t created_ms;

@@ -273,7 +273,7 @@ void apply_key_put(const struct command_context *context, struct unpacker *body,
                            BYTES_FMT
                            " already has %u valid keys: revoke one first (caisson key %s)",
                            BYTES_ARG(key.owner), KEYS_MAX,
-                           catalog_level(context->txn) >= LEVEL_GUARANTEES ? "delete" : "remove");
+                           catalog_level(context->txn) >= LEVEL_7 ? "delete" : "remove");
     }
     buffer_release(&name);
 }

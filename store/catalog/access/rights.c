@@ -208,7 +208,7 @@ bool rights_fit_level(struct bytes grants, unsigned level, struct outcome *outco
     struct grant grant;
 
     GRANT_FOR_EACH (grant, grants) {
-        if ((grant.bits & ACTION_LEASE) != 0 && level < LEVEL_GUARANTEES) {
+        if ((grant.bits & ACTION_LEASE) != 0 && level < LEVEL_7) {
             (void)outcome_fail(outcome, ERROR_INVALID,
                                "a node runs an older version that does not support the action "
                                "lease: upgrade that node first");

@@ -49,7 +49,7 @@ enum action {
 
 /* Flags of a packed grant, in addition to its actions. */
 #define GRANT_DENIES 1024u /* The actions are refused, even if another grant allows them. */
-/* "*" matches only repositories. Without this flag, as in grants stored before LEVEL_CLIENTS, it
+/* "*" matches only repositories. Without this flag, as in grants stored before LEVEL_3, it
  * also matches the cluster itself. */
 #define GRANT_LOCAL 2048u
 
@@ -83,11 +83,11 @@ unsigned rights_refused(const struct rights *rights);
  * are allowed. */
 unsigned rights_settle(const struct rights *rights);
 
-/* Does a list need LEVEL_CLIENTS? */
+/* Does a list need LEVEL_3? */
 bool rights_are_new(struct bytes grants);
 /* In apply: fails the outcome if the list has an action that a cluster of this level lacks. */
 bool rights_fit_level(struct bytes grants, unsigned level, struct outcome *outcome);
-/* In apply: convert a checked list to the form that is stored from LEVEL_CLIENTS on. *grants then
+/* In apply: convert a checked list to the form that is stored from LEVEL_3 on. *grants then
  * points into out, whose limit is over GRANTS_SIZE_MAX. Grants of "*" apply only to repositories,
  * unless before already has them for the cluster too. Fails the outcome if the list is too long;
  * noun: its name in the message. */

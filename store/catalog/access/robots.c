@@ -207,7 +207,7 @@ void apply_robot_put(const struct command_context *context, struct unpacker *bod
     key.hash = unpack_bin(body, ROBOT_KEY_HASH_SIZE);
     key.name = unpack_string(body, ROBOT_KEY_NAME_MAX);
     life_ms = unpack_uint(body);
-    if (!body_check(body, outcome) || !user_fields_check(&robot, LEVEL_CLIENTS, outcome) ||
+    if (!body_check(body, outcome) || !user_fields_check(&robot, LEVEL_3, outcome) ||
         !rights_fit_level(robot.bindings, catalog_level(context->txn), outcome) ||
         !key_check(context->txn, &key, life_ms, outcome)) {
         return;
@@ -351,7 +351,7 @@ void apply_robot_rotate(const struct command_context *context, struct unpacker *
     life_ms = life_ms > 0 ? life_ms : keys[n - 1].ends_ms - keys[n - 1].made_ms;
     overlap_ms = overlap_ms < ROBOT_KEY_LIFE_MAX ? overlap_ms : ROBOT_KEY_LIFE_MAX;
     key.ends_ms = context->stamp_ms + life_ms;
-    if (overlap_ms == 0 && catalog_level(context->txn) >= LEVEL_RELEASES) {
+    if (overlap_ms == 0 && catalog_level(context->txn) >= LEVEL_9) {
         revoke_all(context->txn, keys, n);
         n = 0;
     }

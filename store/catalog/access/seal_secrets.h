@@ -10,7 +10,7 @@
 /* The secrets from which the keys of sealed texts are derived (node/core/cluster_seal.h), and the
  * times at which the cluster's keys were replaced and forgotten
  * (docs/decisions/0079-replacing-keys.md). The first secret is the key of the first CA. From
- * LEVEL_RELEASES on, each ca.replace makes the key of the new CA the present secret. Former secrets
+ * LEVEL_9 on, each ca.replace makes the key of the new CA the present secret. Former secrets
  * are never deleted, because texts in the catalog may be sealed with them. */
 
 struct catalog_txn;

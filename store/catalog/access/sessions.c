@@ -25,7 +25,7 @@ bool catalog_session_has_ended(struct catalog_txn *txn, struct bytes session)
     /* Stamps never go back, so a session stays ended after its id has left the table. */
     return table_get(txn, TABLE_ENDED_SESSIONS, session, &value) == OK ||
            key_number(session, 0) < catalog_keys_forgotten(txn) ||
-           (catalog_level(txn) >= LEVEL_RELEASES &&
+           (catalog_level(txn) >= LEVEL_9 &&
             key_number(session, 0) + SESSION_MOST_MS < catalog_last_stamp(txn));
 }
 

@@ -92,8 +92,7 @@ static void delete_old(const struct command_context *context)
 {
     uint64_t kept_ms = newest_key(context->txn);
 
-    if (catalog_level(context->txn) >= LEVEL_RELEASES &&
-        context->stamp_ms < kept_ms + TOKEN_KEY_LIFE_MS) {
+    if (catalog_level(context->txn) >= LEVEL_9 && context->stamp_ms < kept_ms + TOKEN_KEY_LIFE_MS) {
         kept_ms = context->stamp_ms > TOKEN_KEY_LIFE_MS ? context->stamp_ms - TOKEN_KEY_LIFE_MS : 0;
     }
     delete_before(context->txn, kept_ms);

@@ -148,7 +148,7 @@ void apply_trust_put(const struct command_context *context, struct unpacker *bod
     user_fields_unpack(body, &user);
     rule_fields_unpack(body, &rule);
     rule.name = user.name;
-    if (!body_check(body, outcome) || !user_fields_check(&user, LEVEL_PEOPLE, outcome) ||
+    if (!body_check(body, outcome) || !user_fields_check(&user, LEVEL_4, outcome) ||
         !rights_fit_level(user.bindings, catalog_level(context->txn), outcome) ||
         !rule_check(context->txn, &rule, outcome) ||
         !user_person_check(context->txn, &user, outcome) ||

@@ -260,7 +260,7 @@ bool user_fields_check(const struct user_fields *user, unsigned level, struct ou
         (void)outcome_fail(outcome, ERROR_INVALID, "cannot decode the grants of the user");
         return false;
     }
-    if (level < LEVEL_CLIENTS && rights_are_new(user->bindings)) {
+    if (level < LEVEL_3 && rights_are_new(user->bindings)) {
         (void)outcome_fail(outcome, ERROR_INVALID,
                            "a node runs an older version that supports only the actions pull, "
                            "push, approve and admin: upgrade that node first");
@@ -286,13 +286,13 @@ bool user_is_external(struct catalog_txn *txn, const struct user_record *user)
            table_first_key(external_cursor(txn, user->name), &first);
 }
 
-/* Does the user have a password, maybe an imported one? Not checked before LEVEL_OPERATIONS,
+/* Does the user have a password, maybe an imported one? Not checked before LEVEL_6,
  * because only settings files create users whose password comes later. */
 static bool has_login(struct catalog_txn *txn, const struct user_record *user)
 {
     struct bytes imported;
 
-    return catalog_level(txn) < LEVEL_OPERATIONS ||
+    return catalog_level(txn) < LEVEL_6 ||
            !bytes_equal(user->hash, bytes_of(no_hash, sizeof no_hash)) ||
            catalog_imported(txn, user->name, &imported) == OK;
 }
@@ -445,7 +445,7 @@ void apply_user_put(const struct command_context *context, struct unpacker *body
         return;
     }
     buffer_init(&bindings, 2 * USER_BINDINGS_MAX);
-    if (catalog_level(context->txn) >= LEVEL_CLIENTS) {
+    if (catalog_level(context->txn) >= LEVEL_3) {
         has_room = rights_take(&user.bindings, is_new ? BYTES_NONE : old.bindings, "bindings",
                                &bindings, outcome);
         if (!is_new) {

@@ -49,7 +49,7 @@ bool user_person_check(struct catalog_txn *txn, const struct user_fields *user,
  * them. */
 void user_set_no_password(struct user_record *user);
 void user_store(const struct command_context *context, const struct user_fields *user);
-/* The same for a new user, from LEVEL_CLIENTS on. Fails the outcome if there are too many grants.
+/* The same for a new user, from LEVEL_3 on. Fails the outcome if there are too many grants.
  */
 bool user_store_new(const struct command_context *context, const struct user_fields *user,
                     struct outcome *outcome);

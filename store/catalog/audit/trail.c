@@ -15,7 +15,7 @@
 #include "store/catalog/table.h"
 
 /* TABLE_AUDIT: number -> [number, time_ms, index, actor, kind, pipeline, subject, details,
- * previous], and from LEVEL_CLIENTS on [..., from, object, before, after(, origin)]. */
+ * previous], and from LEVEL_3 on [..., from, object, before, after(, origin)]. */
 #define AUDIT_FIELDS_FIRST 9
 #define AUDIT_FIELDS       13
 #define AUDIT_RECORD_MAX   (3 * AUDIT_DETAILS_MAX + 8192)
@@ -72,7 +72,7 @@ struct change {
 static void append(const struct command_context *context, const char *kind, struct bytes pipeline,
                    struct bytes subject, const json_t *details, const struct change *change)
 {
-    bool has_from = catalog_level(context->txn) >= LEVEL_CLIENTS;
+    bool has_from = catalog_level(context->txn) >= LEVEL_3;
     bool has_origin = has_from && context->origin.size > 0;
     uint64_t number = count_pruned(context->txn) + table_count(context->txn, TABLE_AUDIT) + 1;
     struct digest previous = digest_of_record(context->txn, number - 1);

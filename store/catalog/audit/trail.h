@@ -24,7 +24,7 @@ struct audit_record {
     struct bytes subject;   /* Id of the promotion, empty: none. */
     struct bytes details;   /* JSON object text. */
     struct digest previous; /* Algorithm 0: the first. */
-    /* Empty in records from below LEVEL_CLIENTS. */
+    /* Empty in records from below LEVEL_3. */
     struct bytes from;          /* IP address of the client; empty: a node did it by itself. */
     struct bytes object;        /* The object: "alice", "dev/web:1.0". Empty: see subject. */
     struct bytes before, after; /* JSON object text; empty: it did not exist. */
@@ -38,7 +38,7 @@ struct audit_record {
  * by "truncated". */
 void audit_append(const struct command_context *context, const char *kind, struct bytes pipeline,
                   struct bytes subject, json_t *details);
-/* A change of an object, from LEVEL_CLIENTS on. Borrows before and after; NULL: it did not
+/* A change of an object, from LEVEL_3 on. Borrows before and after; NULL: it did not
  * exist. */
 void audit_append_change(const struct command_context *context, const char *kind,
                          struct bytes object, const json_t *before, const json_t *after);

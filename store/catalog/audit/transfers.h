@@ -21,7 +21,7 @@ struct transfer_note {
     size_t n;
 };
 
-/* From LEVEL_GUARANTEES on. ERROR_INVALID: a limit above is exceeded. */
+/* From LEVEL_7 on. ERROR_INVALID: a limit above is exceeded. */
 void command_transfer_note(struct buffer *out, const struct command_id *id, struct bytes actor,
                            const struct transfer_note *note);
 

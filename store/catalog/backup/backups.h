@@ -47,7 +47,7 @@ struct partial_backup catalog_partial_backup(struct catalog_txn *txn);
 void partial_backup_shorten(struct catalog_txn *txn, uint64_t keep_deleted_ms);
 
 /* End a backup that has everything except the content of the bucket, which has this setting. Needs
- * LEVEL_VERIFIED. */
+ * LEVEL_8. */
 void command_backup_partial(struct buffer *out, const struct command_id *id, struct bytes actor,
                             struct bytes name, uint64_t keep_deleted_ms);
 /* Begin or renew a backup, for at most for_ms more; 0: end it. is_complete: it ended with a

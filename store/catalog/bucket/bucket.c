@@ -110,11 +110,10 @@ enum error bucket_record_check(const struct bucket_record *bucket, struct reason
 enum error bucket_level_check(struct catalog_txn *txn, const struct bucket_record *bucket,
                               struct reason *why)
 {
-    return bucket->encryption.size == 0 || catalog_level(txn) >= LEVEL_VERIFIED
+    return bucket->encryption.size == 0 || catalog_level(txn) >= LEVEL_8
                ? OK
                : fail(why, ERROR_INVALID,
-                      "encryption requires feature level %u: upgrade all nodes first",
-                      LEVEL_VERIFIED);
+                      "encryption requires feature level %u: upgrade all nodes first", LEVEL_8);
 }
 
 /* --- bucket.put: [settings, takes over], or nil to disown ------------------------------------- */

@@ -6,7 +6,7 @@
 #include "store/catalog/content/bucket_record.h"
 
 /* The cluster's bucket: one more place for finished content (store/catalog/bucket/objects.h). There
- * is at most one, from LEVEL_GUARANTEES on. Credentials are never in the log. */
+ * is at most one, from LEVEL_7 on. Credentials are never in the log. */
 
 struct command_id;
 

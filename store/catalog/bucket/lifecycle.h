@@ -22,7 +22,7 @@ enum lifecycle_finding {
 const char *lifecycle_finding_name(enum lifecycle_finding finding);
 /* LIFECYCLE_NOT_ASKED also if the last finding was about another place than the bucket's. */
 enum lifecycle_finding catalog_lifecycle_finding(struct catalog_txn *txn);
-/* Record a finding about this place. member is the proposer. Needs LEVEL_VERIFIED. */
+/* Record a finding about this place. member is the proposer. Needs LEVEL_8. */
 void command_bucket_lifecycle(struct buffer *out, const struct command_id *id, uint64_t member,
                               const struct bucket_record *place, enum lifecycle_finding finding);
 

@@ -433,7 +433,7 @@ void apply_bucket_adopt(const struct command_context *context, struct unpacker *
     }
     if (catalog_blob_is_lost(txn, &blob)) {
         object_retire(txn, &digest, &blob, context->stamp_ms);
-        if (catalog_level(txn) >= LEVEL_VERIFIED) { /* It is in use again. */
+        if (catalog_level(txn) >= LEVEL_8) { /* It is in use again. */
             object_unbury(txn, &(struct object_name){digest, OBJECT_ADOPTED});
         }
         blob_set_object(txn, &digest, OBJECT_ADOPTED, true);

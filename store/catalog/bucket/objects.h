@@ -90,7 +90,7 @@ void command_bucket_abandon(struct buffer *out, const struct command_id *id, uin
  * object loses its reason. */
 void command_bucket_lost(struct buffer *out, const struct command_id *id, uint64_t member,
                          const struct object_name *names, size_t n);
-/* Stored or lost -> lost, with this reason. Needs LEVEL_VERIFIED. */
+/* Stored or lost -> lost, with this reason. Needs LEVEL_8. */
 void command_bucket_unreadable(struct buffer *out, const struct command_id *id, uint64_t member,
                                const struct object_name *name, const struct object_fault *fault);
 /* Lost -> stored. Copies on disks may then be released: read the object and check its digest first.

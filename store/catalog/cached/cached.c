@@ -142,7 +142,7 @@ static bool may_change(const struct acting *acting, struct bytes tag, const stru
         "the remote " BYTES_FMT
         " is frozen, so its tags are not updated until you lift the freeze (caisson remote %s)",
         BYTES_ARG(acting->remote.name),
-        catalog_level(acting->context.txn) >= LEVEL_GUARANTEES ? "unfreeze" : "freeze --lift");
+        catalog_level(acting->context.txn) >= LEVEL_7 ? "unfreeze" : "freeze --lift");
     return false;
 }
 

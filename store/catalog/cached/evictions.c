@@ -457,7 +457,7 @@ void evict_after_refusal(const struct command_context *context, struct outcome *
     struct catalog *catalog = context->txn->catalog;
     struct outcome settled = {.error = OK};
     struct quota_breach breach = {.size = 0};
-    bool is_old = catalog_level(context->txn) < LEVEL_GUARANTEES, is_in_vain = false, is_short;
+    bool is_old = catalog_level(context->txn) < LEVEL_7, is_in_vain = false, is_short;
     struct usage wanted;
     struct bytes glob;
 

@@ -22,7 +22,7 @@
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
 
-#define DEPTH_BEFORE 7u /* The depth limit below LEVEL_VERIFIED. */
+#define DEPTH_BEFORE 7u /* The depth limit below LEVEL_8. */
 
 /* What stays in one repository. */
 struct staying {
@@ -172,7 +172,7 @@ bool breach_can_be_repaired(const struct command_context *context,
     if (breach->short_bytes + breach->short_tags == 0) {
         return false;
     }
-    room = catalog_level(context->txn) >= LEVEL_GUARANTEES
+    room = catalog_level(context->txn) >= LEVEL_7
                ? freeable_usage(context->txn, glob, NULL, context->now_ms)
                : evictable_usage(context->txn, glob);
     return room.bytes >= breach->short_bytes && room.tags >= breach->short_tags;

@@ -276,7 +276,7 @@ static bool has_no_mirror(struct catalog_txn *txn, struct bytes name, struct out
             outcome, ERROR_CONFLICT,
             "the mirror %s gets its images from " BYTES_FMT ": run `caisson mirror %s %s` first",
             buffer_string(&mirror), BYTES_ARG(name),
-            catalog_level(txn) >= LEVEL_GUARANTEES ? "delete" : "remove", buffer_string(&mirror));
+            catalog_level(txn) >= LEVEL_7 ? "delete" : "remove", buffer_string(&mirror));
     }
     buffer_release(&mirror);
     return outcome->error == OK;

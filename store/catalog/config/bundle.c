@@ -106,7 +106,7 @@ enum error settings_check_seen(struct catalog_txn *txn, uint64_t seen, struct re
 
 void settings_see_change(const struct command_context *context, enum command_kind kind)
 {
-    if (changes_settings(kind, false) && catalog_level(context->txn) >= LEVEL_OPERATIONS) {
+    if (changes_settings(kind, false) && catalog_level(context->txn) >= LEVEL_6) {
         number_put(context->txn, TABLE_META, SETTINGS_KEY, context->index);
     }
 }

@@ -18,7 +18,7 @@ struct catalog_txn;
 /* Commands in one bundle. Together they take at most the size of a command. */
 #define BUNDLE_MAX 2000u
 
-/* The index of the last entry that changed settings; 0: none since LEVEL_OPERATIONS. */
+/* The index of the last entry that changed settings; 0: none since LEVEL_6. */
 uint64_t catalog_settings_index(struct catalog_txn *txn);
 /* ERROR_CONFLICT if settings have changed after this index. 0 passes always. */
 enum error settings_check_seen(struct catalog_txn *txn, uint64_t seen, struct reason *why) MUST_USE;

@@ -164,7 +164,7 @@ void overlaps_check(const struct command_context *context, struct outcome *outco
     struct catalog_txn *txn = context->txn;
     struct checking checking = {.txn = txn, .outcome = outcome};
 
-    if (may_change_overlaps(&txn->catalog->undo) && catalog_level(txn) >= LEVEL_GUARANTEES) {
+    if (may_change_overlaps(&txn->catalog->undo) && catalog_level(txn) >= LEVEL_7) {
         catalog_overlaps(txn, check_visit, &checking);
         stage_rules_note_overlaps(txn, checking.has_overlaps);
     }

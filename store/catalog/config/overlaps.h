@@ -12,7 +12,7 @@
  * remotes, so the remote stands for them.
  *
  * Whatever comes to answer for names needs a row in name_kinds[] (overlaps.c), and nothing else: no
- * command checks this rule itself. Overlaps from before LEVEL_GUARANTEES stay until somebody ends
+ * command checks this rule itself. Overlaps from before LEVEL_7 stay until somebody ends
  * them, and the stage wins (stage_overrules()). */
 
 struct command_context;

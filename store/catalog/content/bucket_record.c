@@ -11,7 +11,7 @@
 
 #define BUCKET_KEY BYTES_LITERAL("bucket")
 #define RECORD_MAX 8192u
-/* Settings without encryption keep the form that members below LEVEL_VERIFIED read. */
+/* Settings without encryption keep the form that members below LEVEL_8 read. */
 #define FIELDS           12u
 #define FIELDS_ENCRYPTED 14u
 

@@ -30,7 +30,7 @@ struct bucket_record {
     struct bytes public_endpoint;   /* Empty: endpoint. */
     struct bytes adopt_prefix;      /* The root directory of another registry in this bucket. */
     bool deletes_adopted;           /* Once set, it stays, and nothing more is adopted. */
-    /* From LEVEL_VERIFIED on: server-side encryption of new objects. Empty: the bucket's default.
+    /* From LEVEL_8 on: server-side encryption of new objects. Empty: the bucket's default.
      */
     struct bytes encryption, kms_key;
     /* Set by apply, and ignored in commands. */

@@ -417,7 +417,7 @@ void apply_collection_put(const struct command_context *context, struct unpacker
                            "a lease must last between one second and ten years");
         return;
     }
-    if (catalog_level(context->txn) >= LEVEL_RESILIENCE) {
+    if (catalog_level(context->txn) >= LEVEL_10) {
         grace_changes_note(context, grace_ms);
     }
     buffer_init(&value, 32);

@@ -18,7 +18,7 @@
  * Likewise, a command that names holders gives the time of their claim, and is refused if the
  * content was dropped since.
  *
- * From LEVEL_RESILIENCE on, a grace period records its beginning and its cause, and the present
+ * From LEVEL_10 on, a grace period records its beginning and its cause, and the present
  * setting decides its end. gc.release ends the waits that only allow a deletion to be undone. */
 
 struct catalog_txn;
@@ -44,7 +44,7 @@ void catalog_collection_setting(struct catalog_txn *txn, struct collection_setti
 /* The latest stamp in a gc.release; 0: there was none. It has ended the undo periods and the grace
  * periods of GRACE_DELETION that began by then. */
 uint64_t catalog_released(struct catalog_txn *txn);
-/* What earlier settings still mean for grace periods, from LEVEL_RESILIENCE on. Stamps, or 0. */
+/* What earlier settings still mean for grace periods, from LEVEL_10 on. Stamps, or 0. */
 struct grace_changes {
     uint64_t shortened_ms; /* When the setting was last shortened. */
     uint64_t over_ms;      /* Grace periods that began by then had ended before a change. */
@@ -73,7 +73,7 @@ struct drop {
 
 /* Why a grace period runs. The numbers are stored. */
 enum grace_cause {
-    GRACE_UNKNOWN = 0,  /* It began below LEVEL_RESILIENCE. A push may rely on it. */
+    GRACE_UNKNOWN = 0,  /* It began below LEVEL_10. A push may rely on it. */
     GRACE_PUSH = 1,     /* A client has sent the content, or was told that it exists. */
     GRACE_DELETION = 2, /* The content has lost its last use. */
     GRACE_CAUSES
@@ -135,7 +135,7 @@ bool grace_renew_missed(struct bytes body);
 /* List digests as dropped: a node has files of them, but the catalog does not know them. */
 void command_drop_unknown(struct buffer *out, const struct command_id *id, struct bytes actor,
                           const struct digest *digests, size_t n);
-/* End the waits of everything that has been deleted by this stamp. Needs LEVEL_RESILIENCE. */
+/* End the waits of everything that has been deleted by this stamp. Needs LEVEL_10. */
 void command_collection_release(struct buffer *out, const struct command_id *id, struct bytes actor,
                                 uint64_t as_of_ms);
 void command_collection_put(struct buffer *out, const struct command_id *id, struct bytes actor,

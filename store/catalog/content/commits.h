@@ -7,7 +7,7 @@
 #include "store/catalog/table.h"
 
 /* The source commits of images, as reported by pushes (node/registry/commit_note.h), from
- * LEVEL_OPERATIONS on. An image has one commit, the first one reported, until its content is
+ * LEVEL_6 on. An image has one commit, the first one reported, until its content is
  * collected. */
 
 struct command_id;

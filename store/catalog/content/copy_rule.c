@@ -112,7 +112,7 @@ void blob_renew_object(struct catalog_txn *txn, const struct digest *digest, uin
     if (!catalog_has_bucket(txn) || catalog_blob(txn, digest, &blob) != OK) {
         return;
     }
-    if (catalog_level(txn) >= LEVEL_VERIFIED
+    if (catalog_level(txn) >= LEVEL_8
             ? blob.has_object || catalog_rewrite_due_ms(txn, digest, &blob) != 0
             : blob.has_object && blob.object == OBJECT_ADOPTED) {
         object_retire(txn, digest, &blob, time_ms);

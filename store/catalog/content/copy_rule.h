@@ -41,7 +41,7 @@ unsigned catalog_others_needed(struct catalog_txn *txn, uint64_t leaving);
 
 /* The content was uploaded again, perhaps because its object is bad. The record gives the object
  * up, so that the copies on disks count, and a holder writes a new one, even if rewrites are paced.
- * Below LEVEL_VERIFIED, this happens only to adopted objects. Call it before write_quorum_check().
+ * Below LEVEL_8, this happens only to adopted objects. Call it before write_quorum_check().
  */
 void blob_renew_object(struct catalog_txn *txn, const struct digest *digest, uint64_t time_ms);
 

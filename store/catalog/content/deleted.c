@@ -32,7 +32,7 @@
 #define GAPS_SIZE      (REFERENCES_MAX * (DIGEST_RAW_MAX + 4u) + 8u)
 #define RECORD_SIZE                                                                                \
     (TAGS_SIZE + GAPS_SIZE + MEDIA_TYPE_MAX + 2u * ACTOR_MAX + ORIGIN_SIZE_MAX + 64u)
-#define DEPTH_BEFORE 4u /* The depth limit below LEVEL_VERIFIED. */
+#define DEPTH_BEFORE 4u /* The depth limit below LEVEL_8. */
 /* The most intervals of a tag's history that are searched for its former place. */
 #define INTERVALS_MAX 16u
 /* This only bounds the recursion. It is far above the limit for pushes, because a repository may
@@ -167,7 +167,7 @@ void deleted_note(const struct command_context *context, struct bytes repository
     struct bytes tag;
     struct buffer value;
 
-    if (catalog_level(context->txn) < LEVEL_OPERATIONS ||
+    if (catalog_level(context->txn) < LEVEL_6 ||
         catalog_manifest(context->txn, repository, digest, &manifest) != OK) {
         return;
     }
@@ -359,7 +359,7 @@ static bool restore(const struct restoring *restoring, const struct digest *dige
                            RESTORE_DEPTH_MAX);
         return false;
     }
-    if ((restoring->depth > DEPTH_BEFORE && catalog_level(context->txn) < LEVEL_VERIFIED) ||
+    if ((restoring->depth > DEPTH_BEFORE && catalog_level(context->txn) < LEVEL_8) ||
         table_get(context->txn, TABLE_DELETED, table_key_view(&key), &value) != OK) {
         (void)outcome_fail(restoring->outcome, ERROR_MANIFEST_UNKNOWN,
                            "repository " BYTES_FMT
@@ -396,7 +396,7 @@ static void tag_restore(const struct restoring *restoring, struct bytes tag,
     INTERVAL_FOR_EACH_BACK (interval, context->txn, restoring->repository, tag, INTERVALS_MAX) {
         if (digest_equal(&interval.digest, digest)) {
             /* Earlier intervals do not say whether the image was pushed again. */
-            bool is_early = interval.to_ms < catalog_level_since(context->txn, LEVEL_GUARANTEES);
+            bool is_early = interval.to_ms < catalog_level_since(context->txn, LEVEL_7);
 
             date = interval.date.ms > 0 ? interval.date
                                         : (struct tag_date){interval.from_ms, is_early};
@@ -456,7 +456,7 @@ static void audit_restored(const struct restoring *restoring, const struct diges
     struct buffer object;
     json_t *after;
 
-    if (catalog_level(restoring->context->txn) < LEVEL_GUARANTEES) {
+    if (catalog_level(restoring->context->txn) < LEVEL_7) {
         return;
     }
     digest_format(digest, text);
@@ -503,7 +503,7 @@ static uint64_t undelete_one(const struct restoring *restoring, struct bytes tag
             n = set_tags(restoring, buffer_view(&tags), digest);
             (void)table_delete(context->txn, TABLE_DELETED, table_key_view(&key));
             retired_end(context->txn, restoring->repository, digest); /* Also without a tag. */
-            if (catalog_level(context->txn) >= LEVEL_RELEASES) {
+            if (catalog_level(context->txn) >= LEVEL_9) {
                 /* Otherwise a time limit below the undo period would delete it at once. */
                 untagged_renew(context->txn, restoring->repository, digest);
             }
@@ -519,7 +519,7 @@ void undelete_apply(const struct command_context *context, struct unpacker *body
                     struct outcome *outcome)
 {
     struct restoring restoring = {.context = context, .outcome = outcome};
-    size_t most = catalog_level(context->txn) >= LEVEL_GUARANTEES ? UNDELETE_MAX : 1;
+    size_t most = catalog_level(context->txn) >= LEVEL_7 ? UNDELETE_MAX : 1;
     size_t n_fields = unpack_array(body), n = n_fields / 2;
     struct undeletion items[UNDELETE_MAX];
     uint64_t n_tags = 0;

@@ -56,7 +56,7 @@ bool deleted_manifest_next(struct table_cursor *cursor, struct deleted_manifest 
  * there is no such deleted manifest. ERROR_MANIFEST_BLOB_UNKNOWN: a part of its content is gone. */
 void command_undelete(struct buffer *out, const struct command_id *id, struct bytes actor,
                       struct bytes repository, struct bytes tag, const struct digest *digest);
-/* The same for 1 to UNDELETE_MAX of them, all or none. More than one need LEVEL_GUARANTEES, and are
+/* The same for 1 to UNDELETE_MAX of them, all or none. More than one need LEVEL_7, and are
  * ERROR_INVALID below it. */
 #define UNDELETE_MAX 100u
 struct undeletion {

@@ -18,7 +18,7 @@ bool repository_is_evictable(struct catalog_txn *txn, struct bytes repository);
 /* Can the pattern match such repositories? A quick check by its first part, and for any caches. */
 bool evictable_may_match(struct catalog_txn *txn, struct bytes glob);
 /* The usage of such repositories that match, without blobs that no manifest names. Only for
- * apply below LEVEL_GUARANTEES: it counts images that must stay, unlike freeable_usage(). */
+ * apply below LEVEL_7: it counts images that must stay, unlike freeable_usage(). */
 struct usage evictable_usage(struct catalog_txn *txn, struct bytes glob);
 
 #endif

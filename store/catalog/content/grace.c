@@ -68,7 +68,7 @@ static uint64_t period_end(struct catalog_txn *txn, uint64_t period)
     uint64_t stamp_ms = period & ((1ull << CAUSE_SHIFT) - 1), latest_ms;
     enum grace_cause cause = cause_of(period);
 
-    if (period == 0 || catalog_level(txn) < LEVEL_RESILIENCE) {
+    if (period == 0 || catalog_level(txn) < LEVEL_10) {
         return period;
     }
     if (cause == GRACE_DELETION && stamp_ms <= catalog_released(txn)) {
@@ -77,7 +77,7 @@ static uint64_t period_end(struct catalog_txn *txn, uint64_t period)
     if (cause != GRACE_UNKNOWN) {
         return end_by_setting(txn, cause, stamp_ms);
     }
-    latest_ms = end_by_setting(txn, cause, catalog_level_since(txn, LEVEL_RESILIENCE));
+    latest_ms = end_by_setting(txn, cause, catalog_level_since(txn, LEVEL_10));
     return stamp_ms < latest_ms ? stamp_ms : latest_ms;
 }
 
@@ -182,8 +182,8 @@ void grace_grant(struct catalog_txn *txn, struct bytes repository, const struct 
         cause = GRACE_PUSH; /* A deletion does not take back what a push was promised. */
     }
     grace_end(txn, repository, digest);
-    period = catalog_level(txn) >= LEVEL_RESILIENCE ? (uint64_t)cause << CAUSE_SHIFT | time_ms
-                                                    : time_ms + grace_granted_ms(&setting);
+    period = catalog_level(txn) >= LEVEL_10 ? (uint64_t)cause << CAUSE_SHIFT | time_ms
+                                            : time_ms + grace_granted_ms(&setting);
     key = key_of_name_digest(repository, digest);
     number_put(txn, TABLE_GRACE_PERIODS, table_key_view(&key), period);
     key = end_key(period, repository, digest);

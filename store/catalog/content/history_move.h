@@ -8,7 +8,7 @@
 
 /* The history of a renamed repository: what its tags named before, and its deleted manifests.
  * Nobody can make it shorter, so what does not fit into the renaming's entry follows in further
- * entries (from LEVEL_GUARANTEES on). The cluster moves one history at a time. */
+ * entries (from LEVEL_7 on). The cluster moves one history at a time. */
 
 struct catalog_txn;
 struct command_context;

@@ -134,7 +134,7 @@ void blob_set_copies(struct catalog_txn *txn, const struct digest *digest, unsig
 void blob_set_object(struct catalog_txn *txn, const struct digest *digest, uint64_t object,
                      bool has_object);
 /* Remove the member from the holders, if copy_may_go() allows it. evidence is NULL for a command
- * from below LEVEL_VERIFIED, which could not carry any: the record is then believed. */
+ * from below LEVEL_8, which could not carry any: the record is then believed. */
 void blob_release(struct catalog_txn *txn, const struct digest *digest, uint64_t member,
                   const struct copy_evidence *evidence, uint64_t time_ms);
 /* Remove the record of unused content; its digest enters the list of drops. */

@@ -18,7 +18,7 @@
  *     }
  *     error = image_cursor_close(&cursor, why);
  *
- * The catalog can hold images beyond the limits: those from before LEVEL_VERIFIED, and those whose
+ * The catalog can hold images beyond the limits: those from before LEVEL_8, and those whose
  * indexes arrived before their children (in remotes, or with allow_sparse). So every caller must
  * handle a walk that stopped short. */
 
@@ -70,7 +70,7 @@ struct image_cursor {
 void image_cursor_open(struct image_cursor *cursor, struct catalog_txn *txn,
                        struct bytes repository, const struct digest *root, unsigned flags);
 
-/* For walks in apply that had a depth limit of their own before LEVEL_VERIFIED, which old logs and
+/* For walks in apply that had a depth limit of their own before LEVEL_8, which old logs and
  * mixed clusters still need. Below that level, the cursor takes every path down to depth_max, and
  * image_cursor_close() returns OK. From that level on, this does nothing. Call it before the first
  * image_cursor_next(). */

@@ -14,7 +14,7 @@ enum error image_check_depth(struct catalog_txn *txn, struct bytes repository,
     struct digest_set seen_at[IMAGE_DEPTH_MAX + 1] = {0};
     struct image_cursor cursor;
 
-    if (catalog_level(txn) < LEVEL_VERIFIED) {
+    if (catalog_level(txn) < LEVEL_8) {
         return OK;
     }
     image_cursor_open(&cursor, txn, repository, root, IMAGE_EVERY_PATH);

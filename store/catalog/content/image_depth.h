@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-/* From LEVEL_VERIFIED on, an index enters a repository only if the cursor can walk all that the
+/* From LEVEL_8 on, an index enters a repository only if the cursor can walk all that the
  * repository has of it (store/catalog/content/image_cursor.h). Commands that add one manifest use
  * manifest_admit(). Those that add a whole image check its root, once. Only the restore of a
  * deleted image is exempt, because the repository had it before. */
@@ -16,7 +16,7 @@ struct manifest_record;
 struct outcome;
 
 /* Check the longest path through the stored indexes of an image. ERROR_TOO_LARGE: why, which may be
- * NULL, names the limit. Always OK below LEVEL_VERIFIED. */
+ * NULL, names the limit. Always OK below LEVEL_8. */
 enum error image_check_depth(struct catalog_txn *txn, struct bytes repository,
                              const struct digest *root, struct reason *why) MUST_USE;
 

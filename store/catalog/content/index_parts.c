@@ -85,10 +85,10 @@ static bool has_statement(const struct manifest_record *manifest)
 bool manifest_is_build_attestation(struct catalog_txn *txn, const struct manifest_record *manifest)
 {
     if (has_attestation_type(manifest)) {
-        return catalog_level(txn) >= LEVEL_VERIFIED && !manifest_is_runnable(manifest);
+        return catalog_level(txn) >= LEVEL_8 && !manifest_is_runnable(manifest);
     }
     return manifest->subject.algorithm == 0 && has_image_config(manifest) &&
-           !manifest_is_runnable(manifest) && catalog_level(txn) >= LEVEL_VERIFIED &&
+           !manifest_is_runnable(manifest) && catalog_level(txn) >= LEVEL_8 &&
            has_statement(manifest);
 }
 
@@ -127,9 +127,8 @@ static bool are_unrelated_images(struct catalog_txn *txn, struct bytes repositor
     struct reference reference;
     struct digest top = {.algorithm = 0};
 
-    if (catalog_level(txn) < LEVEL_VERIFIED ||
-        catalog_manifest(txn, repository, earlier, &first) != OK || !manifest_is_runnable(&first) ||
-        catalog_manifest(txn, repository, later, &second) != OK) {
+    if (catalog_level(txn) < LEVEL_8 || catalog_manifest(txn, repository, earlier, &first) != OK ||
+        !manifest_is_runnable(&first) || catalog_manifest(txn, repository, later, &second) != OK) {
         return false;
     }
     REFERENCE_FOR_EACH (reference, &first) {
@@ -180,7 +179,7 @@ uint64_t tag_unchanged_since(struct catalog_txn *txn, struct bytes repository, s
         return 0;
     }
     since_ms = record.time_ms;
-    if (catalog_level(txn) < LEVEL_VERIFIED) {
+    if (catalog_level(txn) < LEVEL_8) {
         return since_ms;
     }
     INTERVAL_FOR_EACH_BACK (interval, txn, repository, tag, INTERVALS_MAX) {
@@ -207,7 +206,7 @@ bool tag_is_being_pushed(struct catalog_txn *txn, struct bytes repository, struc
 {
     struct tag_record record;
 
-    return catalog_level(txn) >= LEVEL_VERIFIED && tag_may_await_index(txn, repository, tag) &&
+    return catalog_level(txn) >= LEVEL_8 && tag_may_await_index(txn, repository, tag) &&
            catalog_tag(txn, repository, tag, &record) == OK && bytes_equal(record.actor, actor) &&
            stamp_age(txn, record.time_ms, now_ms) <= PART_MS;
 }
@@ -274,7 +273,7 @@ void tag_forget_parts(const struct command_context *context, struct bytes reposi
 {
     struct tag_interval now;
 
-    if (catalog_level(context->txn) >= LEVEL_VERIFIED &&
+    if (catalog_level(context->txn) >= LEVEL_8 &&
         catalog_tag_interval(context->txn, repository, tag, &now) == OK &&
         now.from_ms == context->stamp_ms) {
         for (size_t n = count_parts(context->txn, repository, tag, &now); n > 0; n--) {

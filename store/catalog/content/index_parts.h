@@ -20,7 +20,7 @@ struct digest;
 struct manifest_record;
 
 /* Is it BuildKit's unsigned provenance or SBOM, in the form with or without a subject? Never true
- * for an index or if manifest_is_runnable(), and never below LEVEL_VERIFIED. */
+ * for an index or if manifest_is_runnable(), and never below LEVEL_8. */
 bool manifest_is_build_attestation(struct catalog_txn *txn, const struct manifest_record *manifest);
 
 /* Was the tag pushed with a manifest that an index may be about to replace? False if there is no
@@ -29,7 +29,7 @@ bool tag_may_await_index(struct catalog_txn *txn, struct bytes repository, struc
 
 /* Is there evidence that the tag names only a part? There is if it names an attestation, or if the
  * same push had just set it to one. For a version, which is meant for one image, it is also enough
- * that the push had just set it to an unrelated image. Never below LEVEL_VERIFIED. */
+ * that the push had just set it to an unrelated image. Never below LEVEL_8. */
 bool tag_names_part(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
                     bool is_version);
 
@@ -37,7 +37,7 @@ bool tag_names_part(struct catalog_txn *txn, struct bytes repository, struct byt
 bool index_lists(struct catalog_txn *txn, struct bytes repository, const struct digest *index,
                  const struct digest *part);
 
-/* Did actor set the tag a few seconds ago to what may be a part? Never below LEVEL_VERIFIED. */
+/* Did actor set the tag a few seconds ago to what may be a part? Never below LEVEL_8. */
 bool tag_is_being_pushed(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
                          struct bytes actor, uint64_t now_ms);
 
@@ -54,7 +54,7 @@ bool index_only_attests(struct catalog_txn *txn, struct bytes repository,
 uint64_t tag_unchanged_since(struct catalog_txn *txn, struct bytes repository, struct bytes tag);
 
 /* In apply, after a push has set the tag: if the tag has moved to an index, remove the parts that
- * the same push put under it from its history. Does nothing below LEVEL_VERIFIED. */
+ * the same push put under it from its history. Does nothing below LEVEL_8. */
 void tag_forget_parts(const struct command_context *context, struct bytes repository,
                       struct bytes tag);
 

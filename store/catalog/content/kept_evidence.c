@@ -244,7 +244,7 @@ static void keep(struct catalog_txn *txn, struct bytes repository, const struct 
     struct blob_record blob;
     struct buffer memory;
 
-    if (catalog_level(txn) < LEVEL_RELEASES || catalog_blob(txn, subject, &blob) != OK) {
+    if (catalog_level(txn) < LEVEL_9 || catalog_blob(txn, subject, &blob) != OK) {
         return;
     }
     scope = verdict_scope_of(txn, repository, &memory);

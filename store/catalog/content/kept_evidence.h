@@ -9,7 +9,7 @@
 /* Kept evidence: an attachment that was pushed to a repository of a pipeline, or deleted from one.
  * It may be a failed result that nobody has read yet, so its manifest and layers stay in the
  * registry until its subject is collected, whatever happens to that repository. After its deletion
- * nobody can pull it, but the pipeline still verifies it. Nothing is kept below LEVEL_RELEASES. */
+ * nobody can pull it, but the pipeline still verifies it. Nothing is kept below LEVEL_9. */
 
 /* Gates cannot read a larger attachment, and tell users to delete it, so it is not kept. */
 #define KEPT_EVIDENCE_LAYERS_MAX 100u

@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "store/catalog/table.h"
 
-/* Holders that sync their leases, from LEVEL_RELEASES on.
+/* Holders that sync their leases, from LEVEL_9 on.
  *
  * Silence is no evidence that an image has stopped running, so a synced lease does not expire. A
  * sync renews every lease that it still needs. A lease whose end had passed when a complete sync

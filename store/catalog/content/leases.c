@@ -370,7 +370,7 @@ static void audit_lease(const struct command_context *context, const struct leas
     struct bytes value;
     struct lease before = *lease;
 
-    if (catalog_level(context->txn) < LEVEL_PEOPLE ||
+    if (catalog_level(context->txn) < LEVEL_4 ||
         table_get(context->txn, TABLE_LEASES, table_key_view(&key), &value) != OK) {
         return;
     }
@@ -392,7 +392,7 @@ static void audit_lease(const struct command_context *context, const struct leas
 
 /* --- pin.put: [repository, digest, holder, until_ms]; pin.delete: the same -------------------- */
 
-/* From LEVEL_GUARANTEES on, a fifth member of pin.put says that it only extends. */
+/* From LEVEL_7 on, a fifth member of pin.put says that it only extends. */
 void lease_pack(struct buffer *out, const struct lease *lease, bool only_extends)
 {
     pack_array(out, only_extends ? 5 : 4);
@@ -475,7 +475,7 @@ void apply_lease_put(const struct command_context *context, struct unpacker *bod
                      struct outcome *outcome)
 {
     struct lease lease = {.until_ms = 0};
-    bool can_extend = catalog_level(context->txn) >= LEVEL_GUARANTEES, only_extends = false;
+    bool can_extend = catalog_level(context->txn) >= LEVEL_7, only_extends = false;
 
     if (lease_unpack(body, &lease, can_extend ? &only_extends : NULL, outcome)) {
         (void)lease_take(context, lease, only_extends, outcome);

@@ -60,7 +60,7 @@ void catalog_forget_revisions(struct catalog_txn *txn, struct bytes repository);
 
 void command_lease_put(struct buffer *out, const struct command_id *id, struct bytes actor,
                        const struct lease *lease);
-/* The same, but a lease that ends later stays as it is. Needs LEVEL_GUARANTEES. */
+/* The same, but a lease that ends later stays as it is. Needs LEVEL_7. */
 void command_lease_extend(struct buffer *out, const struct command_id *id, struct bytes actor,
                           const struct lease *lease);
 void command_lease_delete(struct buffer *out, const struct command_id *id, struct bytes actor,

@@ -132,7 +132,7 @@ struct newest_tags newest_tags(struct catalog_txn *txn, struct bytes repository,
         .txn = txn, .repository = repository, .after = *after, .ordered = table_cursor_none()};
 
     if (repository_name_is_valid(repository) && after->name.size <= TAG_MAX_SIZE) {
-        walk.end_ms = catalog_level_since(txn, LEVEL_OPERATIONS);
+        walk.end_ms = catalog_level_since(txn, LEVEL_6);
         walk.has_old = walk.end_ms == 0 || catalog_order_is_due(txn);
         if (walk.end_ms > 0) {
             walk.ordered = ordered_tags(txn, repository, after);
@@ -242,7 +242,7 @@ static void order_put(struct catalog_txn *txn, struct bytes repository, struct b
 void newest_add(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
                 uint64_t since_ms)
 {
-    if (catalog_level(txn) >= LEVEL_OPERATIONS) {
+    if (catalog_level(txn) >= LEVEL_6) {
         order_put(txn, repository, tag, since_ms);
     }
 }
@@ -253,7 +253,7 @@ void newest_remove(struct catalog_txn *txn, struct bytes repository, struct byte
     struct table_key key = tag_key(repository, since_ms, tag);
     uint64_t before_ms;
 
-    if (catalog_level(txn) < LEVEL_OPERATIONS) {
+    if (catalog_level(txn) < LEVEL_6) {
         return;
     }
     before_ms = newest_time(txn, repository);
@@ -302,7 +302,7 @@ void apply_tag_order(const struct command_context *context, struct unpacker *bod
                      struct outcome *outcome)
 {
     struct catalog_txn *txn = context->txn;
-    uint64_t end_ms = catalog_level_since(txn, LEVEL_OPERATIONS);
+    uint64_t end_ms = catalog_level_since(txn, LEVEL_6);
     struct table_key key;
     struct bytes last;
 

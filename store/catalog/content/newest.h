@@ -9,7 +9,7 @@
 /* Tags and repositories by the time of their last change, newest first, for lists that show a few
  * of many: the cost of a walk depends only on the visited entries.
  *
- * The order is kept from LEVEL_OPERATIONS on. Tags that were set before are older than all others.
+ * The order is kept from LEVEL_6 on. Tags that were set before are older than all others.
  * The leader adds them to the order with tag.order, some in each command. Until then, a walk that
  * reaches them has to read and sort all tags of the repository, and repositories that are not in
  * the order yet come last, by name. */
@@ -17,7 +17,7 @@
 struct command_id;
 
 /* An entry, to continue after it. Without a time: a repository without a change since
- * LEVEL_OPERATIONS; without both: the start of a walk. */
+ * LEVEL_6; without both: the start of a walk. */
 struct newest_place {
     uint64_t since_ms;
     struct bytes name;

@@ -4,7 +4,7 @@
  *   "due-unused", since, digest, number -> nothing: the dead names that no record had
  *   "due-stored", since, digest, number -> nothing: the other dead names
  *   "sum-names", "sum-bytes"            -> a number: of all dead names, if there are any
- * From LEVEL_VERIFIED on, with sums of their own:
+ * From LEVEL_8 on, with sums of their own:
  *   "adopted", digest, number           -> as "dead": the unused adopted names
  *   "due-adopted", since, digest, number -> nothing
  *   "unreadable", digest, number        -> [size, since, [cause, offset, text]]: a record has it */
@@ -207,7 +207,7 @@ void object_retire(struct catalog_txn *txn, const struct digest *digest,
     object_fault_delete(txn, &object.name);
     if (blob->object != OBJECT_ADOPTED || bucket.deletes_adopted) {
         object_bury(txn, &object);
-    } else if (catalog_level(txn) >= LEVEL_VERIFIED) {
+    } else if (catalog_level(txn) >= LEVEL_8) {
         leave_unused(txn, &object);
     }
 }

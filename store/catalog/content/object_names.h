@@ -58,7 +58,7 @@ uint64_t catalog_rewrite_due_ms(struct catalog_txn *txn, const struct digest *di
 struct blobs_count catalog_count_dead(struct catalog_txn *txn);
 
 /* Adopted names that content gave up before deletes_adopted was set. Their state is OBJECT_UNKNOWN,
- * and they may be adopted again. They are noted from LEVEL_VERIFIED on. */
+ * and they may be adopted again. They are noted from LEVEL_8 on. */
 #define OBJECT_UNUSED_FOR_EACH(object, txn)                                                        \
     RECORD_FOR_EACH (object, object_unused_cursor(txn), object_record_next)
 struct table_cursor object_unused_cursor(struct catalog_txn *txn);

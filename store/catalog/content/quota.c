@@ -270,7 +270,7 @@ unsigned quota_level(void)
 
 static const char *verb_to_raise(struct catalog_txn *txn)
 {
-    return catalog_level(txn) >= LEVEL_GUARANTEES ? "update" : "set";
+    return catalog_level(txn) >= LEVEL_7 ? "update" : "set";
 }
 
 enum error quota_refuse_bytes(struct catalog_txn *txn, struct bytes glob, const struct quota *quota,
@@ -328,7 +328,7 @@ static void settle(struct catalog_txn *txn)
 }
 
 /* Before QUOTA_NAMED_LEVEL, only the first exceeded quota is checked, with all its limits. From
- * LEVEL_GUARANTEES on, a quota that further evictions could satisfy does not end the check: they
+ * LEVEL_7 on, a quota that further evictions could satisfy does not end the check: they
  * would be in vain if another one refuses. */
 void quota_check(const struct command_context *context, quota_evict evict, struct outcome *outcome)
 {
@@ -358,8 +358,7 @@ void quota_check(const struct command_context *context, quota_evict evict, struc
             continue;
         }
         breach->is_refused = true;
-        is_over = breach->short_bytes + breach->short_tags == 0 ||
-                  catalog_level(txn) < LEVEL_GUARANTEES;
+        is_over = breach->short_bytes + breach->short_tags == 0 || catalog_level(txn) < LEVEL_7;
     }
 }
 

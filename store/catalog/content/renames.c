@@ -176,7 +176,7 @@ static bool is_small(struct catalog_txn *txn, struct bytes repository)
     for (size_t i = 0; i < MOVED_N; i++) {
         count_rows(txn, moved[i].table, repository, &n);
     }
-    if (catalog_level(txn) >= LEVEL_GUARANTEES) { /* Each tag has its present interval. */
+    if (catalog_level(txn) >= LEVEL_7) { /* Each tag has its present interval. */
         count_rows(txn, TABLE_TAGS, repository, &n);
         return n <= RENAME_RECORDS_MAX;
     }
@@ -338,14 +338,13 @@ static bool holds_are(struct catalog_txn *txn, const struct digest *expected,
     return outcome->error == OK;
 }
 
-/* False: the outcome has failed. Below LEVEL_RELEASES, only the proposer checks this. */
+/* False: the outcome has failed. Below LEVEL_9, only the proposer checks this. */
 static bool keeps_deny_rules(struct catalog_txn *txn, struct bytes from, struct bytes to,
                              struct outcome *outcome)
 {
     struct reason why;
 
-    if (catalog_level(txn) >= LEVEL_RELEASES &&
-        deny_rules_check_rename(txn, from, to, &why) != OK) {
+    if (catalog_level(txn) >= LEVEL_9 && deny_rules_check_rename(txn, from, to, &why) != OK) {
         (void)outcome_fail(outcome, ERROR_DENIED, "%s", why.text);
     }
     return outcome->error == OK;
@@ -421,8 +420,7 @@ static bool may_move(const struct command_context *context, struct bytes reposit
                            BYTES_FMT " is too large to rename: delete images that are not needed "
                                      "and wait for garbage collection, or copy it (caisson %s)",
                            BYTES_ARG(repository),
-                           catalog_level(context->txn) >= LEVEL_GUARANTEES ? "image import"
-                                                                           : "import");
+                           catalog_level(context->txn) >= LEVEL_7 ? "image import" : "import");
     }
     return outcome->error == OK;
 }
@@ -477,11 +475,10 @@ void apply_repository_rename(const struct command_context *context, struct unpac
     for (size_t i = 0; i < MOVED_N; i++) {
         records_move(context->txn, &moved[i], from, to);
     }
-    /* From LEVEL_GUARANTEES on, the first 5,000 history records (HISTORY_MOVE_MAX) move with the
+    /* From LEVEL_7 on, the first 5,000 history records (HISTORY_MOVE_MAX) move with the
      * rename, and the rest follow in further log entries. */
     history_move_begin(context, from, to,
-                       catalog_level(context->txn) >= LEVEL_GUARANTEES ? HISTORY_MOVE_MAX
-                                                                       : SIZE_MAX);
+                       catalog_level(context->txn) >= LEVEL_7 ? HISTORY_MOVE_MAX : SIZE_MAX);
     newest_rename(context->txn, from, to);
     users_rename(context->txn, from, to);
     if (alias_ms > 0) {

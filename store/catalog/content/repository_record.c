@@ -62,7 +62,7 @@ void repository_enter(struct catalog_txn *txn, struct bytes repository, uint64_t
     enum error error = catalog_repository(txn, repository, &record);
 
     CHECK(error == OK);
-    if (catalog_level(txn) >= LEVEL_GUARANTEES) {
+    if (catalog_level(txn) >= LEVEL_7) {
         record.entered_ms = time_ms;
         repository_store(txn, repository, &record);
     }

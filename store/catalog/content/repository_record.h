@@ -13,7 +13,7 @@ struct catalog_txn;
 struct repository_record {
     uint64_t created_ms;
     /* When it came into its stage with content that it had before: by a renaming, or by a change of
-     * the pipeline. 0: it was created there, or came before LEVEL_GUARANTEES. */
+     * the pipeline. 0: it was created there, or came before LEVEL_7. */
     uint64_t entered_ms;
     /* When a tag last got a date (store/catalog/content/tag_date.h), which the order by time does
      * not show as a change. 0: never. */

@@ -102,7 +102,7 @@ enum error tag_retire(const struct command_context *context, struct bytes reposi
     deleted_note(context, repository, &digest);
     error = tag_clear(context, repository, tag);
     CHECK(error == OK);
-    if (catalog_level(context->txn) >= LEVEL_RELEASES &&
+    if (catalog_level(context->txn) >= LEVEL_9 &&
         untagged_since(context->txn, repository, &digest) == 0 &&
         context->now_ms + undo_ms > undo_of_tags_until(context->txn, repository, &digest)) {
         struct table_key key = tags_key(repository, &digest);
@@ -223,7 +223,7 @@ static void retire_attachments(const struct command_context *context, struct byt
 static void retire_relative(const struct command_context *context, struct bytes repository,
                             const struct digest *digest)
 {
-    if (catalog_level(context->txn) >= LEVEL_RELEASES) {
+    if (catalog_level(context->txn) >= LEVEL_9) {
         if (retired_until(context->txn, repository, digest) > context->stamp_ms) {
             return;
         }

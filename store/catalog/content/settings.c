@@ -206,7 +206,7 @@ void apply_settings_put(const struct command_context *context, struct unpacker *
                         struct outcome *outcome)
 {
     struct unpacker ahead = *body;
-    bool has_store = unpack_array(&ahead) == 4 && catalog_level(context->txn) >= LEVEL_GUARANTEES;
+    bool has_store = unpack_array(&ahead) == 4 && catalog_level(context->txn) >= LEVEL_7;
     uint64_t copies, quorum, store;
     struct table_key key;
     struct buffer value;

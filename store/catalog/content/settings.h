@@ -28,7 +28,7 @@ bool content_store_parse(struct bytes name, enum content_store *out);
 struct replication_setting {
     unsigned copies;          /* Nodes that should hold the content. */
     unsigned write_quorum;    /* Durable copies before a push is answered; at most copies. */
-    enum content_store store; /* Other than STORE_DISK: from LEVEL_GUARANTEES on, with a bucket. */
+    enum content_store store; /* Other than STORE_DISK: from LEVEL_7 on, with a bucket. */
 };
 
 /* The setting of a repository: that of the longest matching pattern (the first bytewise among

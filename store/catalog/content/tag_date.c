@@ -23,8 +23,7 @@ struct tag_date tag_date_unpack(struct unpacker *in)
 struct tag_date tag_date_settle(const struct command_context *context, struct tag_date date,
                                 bool is_moved)
 {
-    if (date.ms == 0 || date.ms >= context->stamp_ms ||
-        catalog_level(context->txn) < LEVEL_GUARANTEES) {
+    if (date.ms == 0 || date.ms >= context->stamp_ms || catalog_level(context->txn) < LEVEL_7) {
         return TAG_DATE_NONE;
     }
     date.is_loose = date.is_loose || is_moved || date.ms == TAG_DATE_UNKNOWN;

@@ -11,7 +11,7 @@ struct unpacker;
 
 /* A tag that was imported or restored is older than the entry that set it. Its date gives it its
  * place among the newest. Clients state it, so it serves for nothing else: ages, gates, the history
- * and the audit trail go by the log's time. Tags have dates from LEVEL_GUARANTEES on. */
+ * and the audit trail go by the log's time. Tags have dates from LEVEL_7 on. */
 struct tag_date {
     uint64_t ms;   /* 0: none, as for a push. Never after the entry's time. */
     bool is_loose; /* The tag is at least this new, and may be as new as the entry. */

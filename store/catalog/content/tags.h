@@ -135,7 +135,7 @@ void catalog_force_tag(struct catalog_txn *txn, struct bytes repository, struct 
 void tag_set(const struct command_context *context, struct bytes repository, struct bytes tag,
              const struct digest *digest);
 
-/* The same with a date, which is ignored below LEVEL_GUARANTEES. It is loose for a tag that moves,
+/* The same with a date, which is ignored below LEVEL_7. It is loose for a tag that moves,
  * so no date makes an existing tag go sooner than a push would. */
 void tag_set_dated(const struct command_context *context, struct bytes repository, struct bytes tag,
                    const struct digest *digest, struct tag_date date);

@@ -82,7 +82,7 @@ struct bytes unfiled_unpack(struct catalog_txn *txn, struct unpacker *in,
     struct bytes content = unpack_bin(in, UNFILED_SIZE_MAX);
 
     if (unpack_status(in) == OK &&
-        (catalog_level(txn) < LEVEL_GUARANTEES || size == 0 || content.size != size ||
+        (catalog_level(txn) < LEVEL_7 || size == 0 || content.size != size ||
          digest->algorithm == 0 || !has_digest(content, digest))) {
         in->error = ERROR_INVALID;
     }

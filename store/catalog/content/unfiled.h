@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "store/catalog/table.h"
 
-/* Small content that came with its command, from LEVEL_GUARANTEES on
+/* Small content that came with its command, from LEVEL_7 on
  * (docs/decisions/0069-small-content.md). It is "unfiled" while the catalog has its bytes: the log
  * and the snapshots make them durable, and every member can serve them. Members then write their
  * files and become holders (node/content/flusher.h), and the bytes leave the catalog. */

@@ -38,7 +38,7 @@ void verdict_scopes_rename(struct catalog_txn *txn, struct bytes from, struct by
     struct table_key key = rename_key(from, number);
     struct buffer value;
 
-    if (catalog_level(txn) < LEVEL_RELEASES) {
+    if (catalog_level(txn) < LEVEL_9) {
         return;
     }
     buffer_init(&value, NAME_MAX_SIZE + 32);

@@ -45,7 +45,7 @@ void verdict_scope_pack(struct buffer *out, const struct verdict_scope *scope);
 void verdict_scope_unpack(struct unpacker *in, struct verdict_scope *out);
 
 /* In apply: let the verdicts of a repository follow it to its new name. Does nothing below
- * LEVEL_RELEASES. */
+ * LEVEL_9. */
 void verdict_scopes_rename(struct catalog_txn *txn, struct bytes from, struct bytes to);
 
 #endif

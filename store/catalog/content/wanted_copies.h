@@ -34,7 +34,7 @@ void copies_recount(struct catalog_txn *txn);
 
 /* In apply: until copies_end_reservations(), keep at least that many copies of the content on
  * disks, whatever its repositories want; 1 to COPIES_MAX. The content is then not cold, so the
- * repair fetches it and no cache drops it. holder: a short name without NUL. Needs LEVEL_VERIFIED.
+ * repair fetches it and no cache drops it. holder: a short name without NUL. Needs LEVEL_8.
  */
 void copies_reserve(struct catalog_txn *txn, struct bytes holder, const struct digest *digest,
                     unsigned copies);

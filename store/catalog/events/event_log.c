@@ -132,7 +132,7 @@ void event_log_add_tag(const struct command_context *context, struct bytes repos
 {
     struct buffer record;
 
-    if (catalog_level(context->txn) < LEVEL_GUARANTEES) {
+    if (catalog_level(context->txn) < LEVEL_7) {
         return;
     }
     buffer_init(&record, RECORD_MAX);
@@ -151,7 +151,7 @@ void event_log_add_audit(const struct command_context *context, uint64_t audit, 
 {
     struct buffer record;
 
-    if (catalog_level(context->txn) < LEVEL_GUARANTEES || !event_log_takes(action)) {
+    if (catalog_level(context->txn) < LEVEL_7 || !event_log_takes(action)) {
         return;
     }
     buffer_init(&record, RECORD_MAX);

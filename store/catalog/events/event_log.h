@@ -10,7 +10,7 @@
 
 /* The event log: what happened, in order, for those who react to it. Events are numbered from 1
  * without gaps, alike on all members. An event is written by the command that causes it, so a
- * command that fails leaves none. The log begins at LEVEL_GUARANTEES.
+ * command that fails leaves none. The log begins at LEVEL_7.
  *
  * Every change of a tag is an event, and every record of the audit trail, except for what nobody
  * waits for: tags of attachments, and what comes and goes in caches and remotes. */

@@ -308,7 +308,7 @@ void apply_webhook_put(const struct command_context *context, struct unpacker *b
 
     unpack_array_of(body, 2);
     record.name = unpack_string(body, SIZE_MAX);
-    settings_unpack(body, catalog_level(context->txn) >= LEVEL_VERIFIED, &record);
+    settings_unpack(body, catalog_level(context->txn) >= LEVEL_8, &record);
     if (!body_check(body, outcome)) {
         return;
     }

@@ -44,7 +44,7 @@ struct webhook_record {
     struct bytes registry;      /* The host, and perhaps port, that clients pull from. */
     struct bytes secret;        /* A file in webhook_secrets, which signs. */
     struct bytes secret_header; /* The header in which the secret is also sent as it is. */
-    /* From LEVEL_VERIFIED on: no events about less severe vulnerabilities, such as "high". */
+    /* From LEVEL_8 on: no events about less severe vulnerabilities, such as "high". */
     struct bytes min_severity;
     bool is_paused;
     /* Not for commands: */

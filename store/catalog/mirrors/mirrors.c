@@ -154,7 +154,7 @@ static void put(const struct command_context *context, struct bytes name, struct
     struct mirror_record old;
     struct buffer value;
 
-    if (settings->from.size > 0 && catalog_level(context->txn) < LEVEL_GUARANTEES) {
+    if (settings->from.size > 0 && catalog_level(context->txn) < LEVEL_7) {
         (void)outcome_fail(outcome, ERROR_INVALID,
                            "tags: from requires a newer version on all nodes");
         return;

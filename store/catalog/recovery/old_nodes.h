@@ -5,7 +5,7 @@
 #include "store/catalog/recovery/fence.h"
 
 /* What the members of an old cluster have reported about the changes that this cluster lacks
- * (docs/decisions/0076-take-over.md). There are records from LEVEL_RELEASES on. Unlike the fence,
+ * (docs/decisions/0076-take-over.md). There are records from LEVEL_9 on. Unlike the fence,
  * they pass to a cluster that is recovered or restored from this one, which lacks the same changes.
  * All texts are borrowed from the transaction. */
 

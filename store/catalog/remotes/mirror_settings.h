@@ -29,7 +29,7 @@ struct mirror_settings {
     struct remote_names repositories;
     /* Patterns of tags, with '*' and '#' for digits; deny wins, and match empty means all. */
     struct remote_names match, deny;
-    struct bytes from; /* The lowest version; empty: none. Needs LEVEL_GUARANTEES. */
+    struct bytes from; /* The lowest version; empty: none. Needs LEVEL_7. */
     struct version from_version;
     unsigned newest;               /* Only this many of the highest versions; 0: all tags. */
     struct remote_names platforms; /* "linux/amd64", "linux/arm/v7"; empty: all. */

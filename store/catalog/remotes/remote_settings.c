@@ -362,8 +362,7 @@ static struct bytes shortest_name(const struct remote_settings *settings, struct
 bool remote_settings_allow_at(unsigned level, const struct remote_settings *settings,
                               struct bytes upstream_name)
 {
-    struct bytes other = level >= LEVEL_GUARANTEES ? shortest_name(settings, upstream_name)
-                                                   : upstream_name;
+    struct bytes other = level >= LEVEL_7 ? shortest_name(settings, upstream_name) : upstream_name;
 
     return !matches_one(&settings->deny, upstream_name, other) &&
            (settings->allow.n == 0 || matches_one(&settings->allow, upstream_name, other));

@@ -310,8 +310,7 @@ void apply_blob_release(const struct command_context *context, struct unpacker *
                         struct outcome *outcome)
 {
     struct unpacker digests = *body;
-    bool has_evidence = unpack_array(&digests) == 3 &&
-                        catalog_level(context->txn) >= LEVEL_VERIFIED;
+    bool has_evidence = unpack_array(&digests) == 3 && catalog_level(context->txn) >= LEVEL_8;
     struct copy_evidence evidence;
     struct digest digest;
     uint64_t member;

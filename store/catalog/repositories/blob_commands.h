@@ -22,7 +22,7 @@ void command_blob_commit(struct buffer *out, const struct command_id *id, struct
 void command_blob_commit_content(struct buffer *out, const struct command_id *id,
                                  struct bytes actor, struct bytes repository,
                                  const struct digest *digest, unsigned slot, struct bytes content);
-/* The member releases copies, with the evidence for each; from LEVEL_VERIFIED on. Apply releases
+/* The member releases copies, with the evidence for each; from LEVEL_8 on. Apply releases
  * those for which copy_may_go() holds (store/catalog/content/copy_rule.h). The files may be removed
  * once this is applied (blob_record.releases has the time). */
 void command_blob_release_confirmed(struct buffer *out, const struct command_id *id,

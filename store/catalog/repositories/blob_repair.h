@@ -8,7 +8,7 @@
 
 /* blob.repair records new copies of a blob or manifest that the catalog knows already. It links
  * nothing and changes no name, so no write rule, freeze, quarantine or quota applies. It needs
- * LEVEL_VERIFIED, and writes the audit record "blob.repaired". */
+ * LEVEL_8, and writes the audit record "blob.repaired". */
 
 struct catalog_txn;
 struct command_id;
@@ -26,7 +26,7 @@ void command_blob_repair(struct buffer *out, const struct command_id *id, struct
 
 /* blob.forget accepts the loss of a blob that no repository has, such as the scan findings of a
  * receipt. The blob becomes replaceable, so that neither the status nor backups miss it. It needs
- * LEVEL_VERIFIED, and writes the audit record "blob.forgotten". The result is ERROR_BLOB_UNKNOWN,
+ * LEVEL_8, and writes the audit record "blob.forgotten". The result is ERROR_BLOB_UNKNOWN,
  * or ERROR_CONFLICT if the blob is not lost or a repository has it. */
 void command_blob_forget(struct buffer *out, const struct command_id *id, struct bytes actor,
                          const struct digest *digest);

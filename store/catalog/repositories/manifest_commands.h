@@ -36,7 +36,7 @@ struct manifest_put {
     bool allow_missing;           /* Sparse: referenced content may be missing. */
     enum tag_condition condition; /* On the one tag. */
     struct digest expected;
-    struct tag_date date; /* The date for the tags of a copied image. It needs LEVEL_GUARANTEES. */
+    struct tag_date date; /* The date for the tags of a copied image. It needs LEVEL_7. */
     /* Instead of holders and as_of_ms: store/catalog/content/unfiled.h. */
     struct bytes content;
 };
@@ -54,7 +54,7 @@ void command_manifest_put(struct buffer *out, const struct command_id *id, struc
                           const struct manifest_put *put);
 void command_manifest_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
                              struct bytes repository, const struct digest *digest);
-/* The same from LEVEL_RESILIENCE on, but it fails with ERROR_CONFLICT unless untagged_since() is
+/* The same from LEVEL_10 on, but it fails with ERROR_CONFLICT unless untagged_since() is
  * still since_ms. */
 void command_manifest_delete_untagged(struct buffer *out, const struct command_id *id,
                                       struct bytes actor, struct bytes repository,

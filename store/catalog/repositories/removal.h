@@ -23,7 +23,7 @@ struct removal_result {
 };
 
 /* from: the manifest to begin at; algorithm 0: the first. ERROR_DENIED: an image has a lease, and
- * nothing was removed. ERROR_REPOSITORY_UNKNOWN. Needs LEVEL_GUARANTEES. */
+ * nothing was removed. ERROR_REPOSITORY_UNKNOWN. Needs LEVEL_7. */
 void command_repository_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
                                struct bytes repository, const struct digest *from);
 enum error removal_result_read(struct bytes body, struct removal_result *out) MUST_USE;

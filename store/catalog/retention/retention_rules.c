@@ -383,7 +383,7 @@ static enum error check_cluster(struct catalog_txn *txn, const struct retention_
 {
     struct bytes present;
 
-    if (has_additions(rule) && catalog_level(txn) < LEVEL_GUARANTEES) {
+    if (has_additions(rule) && catalog_level(txn) < LEVEL_7) {
         return fail(why, ERROR_UNSUPPORTED,
                     "a rule can select kinds and count images only after all nodes are upgraded");
     }
@@ -450,7 +450,7 @@ void apply_retention_rule_put(const struct command_context *context, struct unpa
     CHECK(buffer_status(&value) == OK);
     table_put(context->txn, TABLE_RETENTION_RULES, rule.name, buffer_view(&value));
     buffer_release(&value);
-    if (is_shorter && catalog_level(context->txn) >= LEVEL_RESILIENCE) {
+    if (is_shorter && catalog_level(context->txn) >= LEVEL_10) {
         shorten_undo(context->txn, rule.name);
     }
 }

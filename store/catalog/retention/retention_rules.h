@@ -32,7 +32,7 @@ struct retention_rule {
     struct bytes name;
     /* Packed arrays of texts; tags: globs of whole tags; stages may be empty. */
     struct bytes repositories, tags, stages;
-    /* Likewise, for artifact_is_of_kind(); no bytes: all kinds. From LEVEL_GUARANTEES on. */
+    /* Likewise, for artifact_is_of_kind(); no bytes: all kinds. From LEVEL_7 on. */
     struct bytes kinds;
     bool counts_images; /* newest counts images, which keep all their tags. The same level. */
     /* A tag stays if one of these keeps it. */

@@ -11,7 +11,7 @@
 /* An exception accepts one vulnerability in some repositories until a fixed time, optionally only
  * in one package. It is not part of a pipeline's document, so it changes no plan and voids no
  * approval. promotion/record/scan_exceptions.h decides which findings it covers. Exceptions exist
- * from LEVEL_VERIFIED on. An expired exception is kept, but has no effect. */
+ * from LEVEL_8 on. An expired exception is kept, but has no effect. */
 
 #define EXCEPTIONS_MAX       1000u
 #define EXCEPTION_NAME_MAX   128u

@@ -396,7 +396,7 @@ bool scan_record_has_news(struct unpacker body, struct digest *digest, struct by
 void apply_scan_record(const struct command_context *context, struct unpacker *body,
                        struct outcome *outcome)
 {
-    enum part last = catalog_level(context->txn) >= LEVEL_VERIFIED ? PART_EXCERPT : PART_FAILURE;
+    enum part last = catalog_level(context->txn) >= LEVEL_8 ? PART_EXCERPT : PART_FAILURE;
     struct bytes scanner;
     struct digest digest;
     uint64_t part;

@@ -42,7 +42,7 @@ void command_scan_failure(struct buffer *out, const struct command_id *id, struc
                           const struct scanner_record *scanner, const struct digest *digest,
                           const struct scan_failure *failure);
 
-/* --- from LEVEL_VERIFIED on; ERROR_INVALID before --- */
+/* --- from LEVEL_8 on; ERROR_INVALID before --- */
 
 #define SCAN_NEWS_MAX ((size_t)256 * 1024) /* In bytes. */
 

@@ -5,7 +5,7 @@
  *   state: [newest_database_ms, lists_from_ms, java_loaded_ms, audited databases, audited indexes,
  *           newest_database]
  *
- * java_database is left out if it is empty, and so is the state. Both need LEVEL_VERIFIED. A state
+ * java_database is left out if it is empty, and so is the state. Both need LEVEL_8. A state
  * may lack its last member. */
 
 #include "store/catalog/scans/scanners.h"
@@ -340,7 +340,7 @@ static void scanner_replace(const struct command_context *context, struct scanne
                            SCAN_ENDS_MAX);
         return;
     }
-    if (catalog_level(txn) >= LEVEL_VERIFIED) {
+    if (catalog_level(txn) >= LEVEL_8) {
         carry_state(&old, context->stamp_ms, record);
     }
     record->revision = old.revision < context->index ? context->index : old.revision + 1;
@@ -364,7 +364,7 @@ bool scanner_put_read(struct unpacker *body, unsigned level, struct scanner_reco
     *out = (struct scanner_record){.revision = 0};
     unpack_array_of(body, 2);
     out->name = unpack_string(body, SIZE_MAX);
-    settings_unpack(body, level >= LEVEL_VERIFIED, out);
+    settings_unpack(body, level >= LEVEL_8, out);
     if (body_check(body, outcome)) {
         outcome->error = scanner_check(out, &outcome->why);
     }

@@ -46,7 +46,7 @@ struct scanner_record {
 
     /* The rest is not for commands. */
     uint64_t revision; /* Differs after each change of the settings. */
-    /* The following are 0 or empty below LEVEL_VERIFIED. */
+    /* The following are 0 or empty below LEVEL_8. */
     /* When the newest database that a worker has loaded was built; 0: unknown. It is at most a day
      * ahead of the log's time. It falls when the workers that had it are gone
      * (node/scans/scheduler.h) or an older one replaces it, and a change of the tool, key or
@@ -114,14 +114,14 @@ struct scanner_loaded {
 
 /* Has the database with this manifest and time been replaced by one that is not newer, or was it
  * never loaded under the present settings? Then nothing may be scanned with it: by their times, its
- * results would pass for current ones. Only from LEVEL_VERIFIED on. */
+ * results would pass for current ones. Only from LEVEL_8 on. */
 bool scanner_database_is_replaced(const struct scanner_record *scanner, const struct digest *digest,
                                   uint64_t built_ms);
 /* Would scanner.loaded change anything? */
 bool scanner_loaded_is_news(struct catalog_txn *txn, const struct scanner_record *scanner,
                             const struct scanner_loaded *loaded);
 /* Update the newest database, and write each new digest to the audit trail, once. Needs
- * LEVEL_VERIFIED. ERROR_CONFLICT: the scanner has changed since this record was read.
+ * LEVEL_8. ERROR_CONFLICT: the scanner has changed since this record was read.
  * ERROR_INVALID: the database is dated more than a day ahead. */
 void command_scanner_loaded(struct buffer *out, const struct command_id *id, struct bytes actor,
                             const struct scanner_record *scanner,

@@ -40,7 +40,7 @@ struct kept_result {
     struct bytes details;
     struct bytes fingerprint;   /* The findings' fingerprint, which is only ever compared. */
     struct digest package_list; /* algorithm 0: none. */
-    /* From LEVEL_VERIFIED on, the findings and the names of the packages are blobs
+    /* From LEVEL_8 on, the findings and the names of the packages are blobs
      * (promotion/evidence/scan_blobs.h); details is then only a summary, and installed is empty.
      * findings has algorithm 0 in a row that was stored earlier and is not migrated yet: its
      * details and installed have everything. names also has algorithm 0 if there are no names. */

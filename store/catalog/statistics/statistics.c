@@ -136,7 +136,7 @@ static void step_add(const struct command_context *context, const struct statist
 
 void statistics_add(const struct command_context *context, const struct figure *figure)
 {
-    if (catalog_level(context->txn) >= LEVEL_GUARANTEES) {
+    if (catalog_level(context->txn) >= LEVEL_7) {
         step_add(context, &statistics_hours, figure);
         step_add(context, &statistics_days, figure);
     }

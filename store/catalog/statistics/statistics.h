@@ -10,7 +10,7 @@
 
 /* Figures for plots, by hour and by day of the log's time, and the pulls of each repository. Old
  * periods are dropped. Nothing is decided by them: they may lack what a node had not yet reported
- * (node/content/upkeep/reporter.h). Needs LEVEL_GUARANTEES. */
+ * (node/content/upkeep/reporter.h). Needs LEVEL_7. */
 
 struct command_context;
 struct command_id;
@@ -74,7 +74,7 @@ void command_statistics_add(struct buffer *out, const struct command_id *id,
 
 /* --- in apply --------------------------------------------------------------------------------- */
 
-/* Add a figure to the present periods. Does nothing below LEVEL_GUARANTEES. */
+/* Add a figure to the present periods. Does nothing below LEVEL_7. */
 void statistics_add(const struct command_context *context, const struct figure *figure);
 /* The repository has another name now; to empty: it is gone. */
 void repository_pulls_move(struct catalog_txn *txn, struct bytes from, struct bytes to);

@@ -365,7 +365,7 @@ static enum error refuse_taken(struct catalog_txn *txn, const struct way *way,
     const struct virtual_record *record = &way->record;
     struct bytes member = record->members[way->member].name,
                  theirs = record->members[owner->member].name;
-    bool is_old = catalog_level(txn) < LEVEL_GUARANTEES;
+    bool is_old = catalog_level(txn) < LEVEL_7;
 
     return fail(why, ERROR_NAME_TAKEN,
                 BYTES_FMT

@@ -102,8 +102,7 @@ static void build_level(struct operation *operation)
 {
     command_member_announce(&operation->command, &operation->id, ACTOR,
                             world_current()->hosts[operation->argument].node_id,
-                            needs_last_level() ? LEVEL_RESILIENCE : LEVEL_OPERATIONS,
-                            bytes_of_string("sim"));
+                            needs_last_level() ? LEVEL_10 : LEVEL_6, bytes_of_string("sim"));
 }
 
 static void build_pipeline(struct operation *operation)

@@ -166,7 +166,7 @@ static void look_at_release(struct host *host, unsigned content, const struct bl
 void files_release(struct host *host, struct catalog_txn *txn, unsigned content,
                    const struct blob_record *blob, uint64_t object, bool is_turn)
 {
-    bool carries_evidence = catalog_level(txn) >= LEVEL_VERIFIED;
+    bool carries_evidence = catalog_level(txn) >= LEVEL_8;
     struct copy_evidence asked, evidence = {.object = object};
     struct buffer command;
     struct command_id id;

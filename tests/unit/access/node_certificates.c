@@ -61,7 +61,7 @@ static void start(struct place *place)
 {
     fixture_init(&place->fixture);
     place->fixture.time_ms = clock_wall_ms();
-    fixture_set_level(&place->fixture, LEVEL_PEOPLE);
+    fixture_set_level(&place->fixture, LEVEL_4);
     test_ca_make(&place->ca, CLUSTER);
     test_ca_make(&place->other_ca, CLUSTER);
     test_identity_make(&place->one, &place->ca, CLUSTER, 1);

@@ -204,7 +204,7 @@ static void test_decision__explanation_and_rules_agree(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_CLIENTS);
+    fixture_set_level(&fixture, LEVEL_3);
     put_subjects(&fixture);
     catalog_read(fixture.catalog, &txn);
     for (unsigned i = 0; i < TRIPLES; i++) {
@@ -310,7 +310,7 @@ static void test_decision__is_quick_with_very_many(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_CLIENTS);
+    fixture_set_level(&fixture, LEVEL_3);
     put_many(&fixture);
     worker.catalog = fixture.catalog;
     begun_us = processor_us();

@@ -45,7 +45,7 @@ static void start(struct catalog_fixture *fixture, struct worker *worker)
 {
     fixture_init(fixture);
     fixture->time_ms = clock_wall_ms(); /* Keys are compared with it. */
-    fixture_set_level(fixture, LEVEL_CLIENTS);
+    fixture_set_level(fixture, LEVEL_3);
     put_user(fixture, "ann", "", 1, bytes_of(may_pull, sizeof may_pull));
     *worker =
         (struct worker){.access = access_cache_open(OPEN_NOBODY), .catalog = fixture->catalog};

@@ -30,7 +30,7 @@ static struct auth_context start(struct catalog_fixture *fixture, uint64_t *revi
     struct catalog_txn txn;
 
     fixture_init(fixture);
-    fixture_set_level(fixture, LEVEL_GUARANTEES);
+    fixture_set_level(fixture, LEVEL_7);
     put_user(fixture, "ann", 1, may_push);
     catalog_read(fixture->catalog, &txn);
     assert_int_equal(catalog_user(&txn, auth.user, &user), OK);

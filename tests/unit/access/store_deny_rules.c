@@ -73,7 +73,7 @@ static void test_rename__is_refused_if_somebody_would_gain(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_RELEASES);
+    fixture_set_level(&fixture, LEVEL_9);
     fixture_image(&fixture, from, "one", "1");
     for (unsigned round = 0; round < ROUNDS; round++) {
         const char *to = PICK(&seed, names);

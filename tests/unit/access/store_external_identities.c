@@ -127,7 +127,7 @@ static uint64_t revision_of(struct catalog_fixture *fixture, const char *name)
 static void start(struct catalog_fixture *fixture)
 {
     fixture_init(fixture);
-    fixture_set_level(fixture, LEVEL_PEOPLE);
+    fixture_set_level(fixture, LEVEL_4);
     assert_int_equal(put_provider(fixture, "corp", PROVIDER_DIRECTORY), OK);
     assert_int_equal(map_group(fixture, "developers", "CN=Developers"), OK);
 }
@@ -183,7 +183,7 @@ static void test_login__gets_no_name_that_differs_only_in_case(void **state)
     assert_int_equal(put_user(&fixture, "Ann", ACTION_PULL, true), OK);
     assert_int_equal(put_user(&fixture, "Carol", ACTION_PUSH, true), OK);
     assert_int_equal(log_in(&fixture, "id-1", "ann", ""), OK); /* As older members do. */
-    fixture_set_level(&fixture, LEVEL_GUARANTEES);
+    fixture_set_level(&fixture, LEVEL_7);
     assert_int_equal(log_in(&fixture, "id-1", "ann", "CN=Developers"), OK);
     assert_true(may_pull(&fixture, "ann"));
     assert_int_equal(log_in(&fixture, "id-2", "carol", ""), ERROR_CONFLICT);
@@ -207,7 +207,7 @@ static void test_link__follows_a_person_to_a_new_id(void **state)
     /* Members of the level before would keep the old id: so do all, until the last is upgraded. */
     assert_int_equal(link_user(&fixture, "alice", ""), OK);
     assert_int_equal(log_in(&fixture, "id-9", "alice", "CN=Developers"), ERROR_CONFLICT);
-    fixture_set_level(&fixture, LEVEL_REMOTES);
+    fixture_set_level(&fixture, LEVEL_5);
     assert_int_equal(link_user(&fixture, "alice", ""), OK);
     assert_int_equal(log_in(&fixture, "id-9", "alice", "CN=Developers"), OK);
     assert_true(may_pull(&fixture, "alice"));
@@ -326,7 +326,7 @@ static void test_confirmation__an_old_refusal_does_not_undo_a_login(void **state
 
     (void)state;
     start(&fixture);
-    fixture_set_level(&fixture, LEVEL_GUARANTEES);
+    fixture_set_level(&fixture, LEVEL_7);
     assert_int_equal(log_in(&fixture, "id-1", "alice", "CN=Developers"), OK);
     assert_int_equal(confirm(&fixture, CONFIRMATION_RENEWED, CONFIRMATION_ANY, "first"), OK);
     old = confirmation_with(&fixture, "first").revision;
@@ -352,7 +352,7 @@ static void test_login__gets_no_name_of_a_scanner_with_a_tool(void **state)
 
     (void)state;
     start(&fixture);
-    fixture_set_level(&fixture, LEVEL_GUARANTEES);
+    fixture_set_level(&fixture, LEVEL_7);
     id = fixture_id(&fixture);
     pack_array(&patterns, 1);
     pack_text(&patterns, "**");
@@ -405,7 +405,7 @@ static bool needs_confirmation(struct catalog_fixture *fixture, const char *exte
 static void start_with_issuer(struct catalog_fixture *fixture)
 {
     fixture_init(fixture);
-    fixture_set_level(fixture, LEVEL_GUARANTEES);
+    fixture_set_level(fixture, LEVEL_7);
     assert_int_equal(put_provider(fixture, "corp", PROVIDER_ISSUER), OK);
     assert_int_equal(map_group(fixture, "developers", "developers"), OK);
 }
@@ -474,7 +474,7 @@ static void test_delete__keeps_deny_rules_for_the_next_login(void **state)
 
     (void)state;
     start(&fixture);
-    fixture_set_level(&fixture, LEVEL_RELEASES);
+    fixture_set_level(&fixture, LEVEL_9);
     assert_int_equal(log_in(&fixture, "id-1", "alice", "CN=Developers"), OK);
     for (int is_denied = 1; is_denied >= 0; is_denied--) {
         struct buffer command = fixture_command();

@@ -104,7 +104,7 @@ static void test_groups__members_have_their_grants(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_CLIENTS);
+    fixture_set_level(&fixture, LEVEL_3);
     assert_int_equal(put_user(&fixture, "ann", &(struct test_grant){"dev/**", ACTION_PULL}, 1), OK);
     assert_int_equal(put_user(&fixture, "bob", NULL, 0), OK);
     assert_int_equal(put_group(&fixture, "web", "dev/web", ACTION_PUSH, MEMBERS("ann")), OK);
@@ -136,7 +136,7 @@ static void test_groups__a_removed_user_leaves_them(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_CLIENTS);
+    fixture_set_level(&fixture, LEVEL_3);
     assert_int_equal(put_user(&fixture, "ann", NULL, 0), OK);
     assert_int_equal(put_group(&fixture, "a", "dev/a", ACTION_PULL, MEMBERS("ann")), OK);
     assert_int_equal(put_group(&fixture, "b", "dev/b", ACTION_PULL, MEMBERS("ann")), OK);
@@ -154,7 +154,7 @@ static void test_groups__contain_neither_themselves_nor_too_many(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_CLIENTS);
+    fixture_set_level(&fixture, LEVEL_3);
     assert_int_equal(put_user(&fixture, "ann", NULL, 0), OK);
     assert_int_equal(put_group(&fixture, "g1", "dev/1", ACTION_PULL, MEMBERS("ann")), OK);
     for (unsigned i = 2; i <= GROUP_DEPTH_MAX; i++) {
@@ -180,7 +180,7 @@ static void test_groups__one_member_is_not_in_too_many(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_CLIENTS);
+    fixture_set_level(&fixture, LEVEL_3);
     assert_int_equal(put_user(&fixture, "ann", NULL, 0), OK);
     for (unsigned i = 0; i < GROUPS_OF_MAX; i++) {
         snprintf(name, sizeof name, "g%u", i);
@@ -202,7 +202,7 @@ static void test_groups__contain_groups_only_so_often(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_CLIENTS);
+    fixture_set_level(&fixture, LEVEL_3);
     for (unsigned i = 0; i < NESTED; i++) {
         snprintf(name, sizeof name, "in%02u", i);
         snprintf(names[i], sizeof names[i], "group:%s", name);
@@ -233,7 +233,7 @@ static void test_rights__deny_takes_away_what_others_grant(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_CLIENTS);
+    fixture_set_level(&fixture, LEVEL_3);
     assert_int_equal(put_user(&fixture, "ann", ann, 3), OK);
     assert_int_equal(put_group(&fixture, "all", "**", ACTION_PUSH, MEMBERS("ann")), OK);
     assert_int_equal(may(&fixture, "ann", "dev/a"), ACTION_PULL | PUSH);
@@ -251,7 +251,7 @@ static void test_rights__anonymous_callers_only_pull_and_everybody_may(void **st
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_CLIENTS);
+    fixture_set_level(&fixture, LEVEL_3);
     assert_int_equal(put_user(&fixture, "ann", NULL, 0), OK);
     assert_int_equal(put_group(&fixture, "anonymous", "lib/**", ACTION_PUSH, MEMBERS()),
                      ERROR_INVALID);
@@ -273,10 +273,10 @@ static void test_rights__lease_waits_for_its_level(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     assert_int_equal(put_user(&fixture, "job", &lease, 1), ERROR_INVALID);
     assert_int_equal(put_group(&fixture, "jobs", "**", ACTION_LEASE, nobody), ERROR_INVALID);
-    fixture_set_level(&fixture, LEVEL_GUARANTEES);
+    fixture_set_level(&fixture, LEVEL_7);
     assert_int_equal(put_user(&fixture, "job", &lease, 1), OK);
     assert_int_equal(put_group(&fixture, "jobs", "**", ACTION_LEASE, nobody), OK);
     fixture_release(&fixture);
@@ -294,7 +294,7 @@ static void test_rights__a_new_admin_of_one_level_is_none_of_the_cluster(void **
     assert_int_equal(put_user(&fixture, "new", &(struct test_grant){"dev/a", ACTION_ADD}, 1),
                      ERROR_INVALID); /* Not before every member knows it. */
     assert_int_equal(put_group(&fixture, "g", "a", ACTION_PULL, MEMBERS()), ERROR_UNSUPPORTED);
-    fixture_set_level(&fixture, LEVEL_CLIENTS);
+    fixture_set_level(&fixture, LEVEL_3);
     assert_int_equal(put_user(&fixture, "new", &star, 1), OK);
     assert_int_equal(may(&fixture, "old", ""), ACTIONS_ALL);
     assert_int_equal(may(&fixture, "new", ""), 0);

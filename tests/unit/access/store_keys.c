@@ -86,7 +86,7 @@ static size_t keys_of(struct catalog_fixture *fixture, const char *owner)
 static void start(struct catalog_fixture *fixture)
 {
     fixture_init(fixture);
-    fixture_set_level(fixture, LEVEL_PEOPLE);
+    fixture_set_level(fixture, LEVEL_4);
     assert_int_equal(put_user(fixture, "ann", 1), OK);
     assert_int_equal(put_user(fixture, "ann@b", 1), OK);
 }

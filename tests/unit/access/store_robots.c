@@ -83,7 +83,7 @@ static uint64_t life_of(struct catalog_fixture *fixture, uint8_t number)
 static void start(struct catalog_fixture *fixture)
 {
     fixture_init(fixture);
-    fixture_set_level(fixture, LEVEL_CLIENTS);
+    fixture_set_level(fixture, LEVEL_3);
     assert_int_equal(put_user(fixture, "ann", ""), OK);
 }
 

@@ -82,7 +82,7 @@ static bool has_rule(struct catalog_fixture *fixture, const char *name, const ch
 static void start(struct catalog_fixture *fixture)
 {
     fixture_init(fixture);
-    fixture_set_level(fixture, LEVEL_PEOPLE);
+    fixture_set_level(fixture, LEVEL_4);
     assert_int_equal(put_user(fixture, "ann"), OK);
     assert_int_equal(put_provider(fixture, "github", PROVIDER_ISSUER), OK);
     assert_int_equal(put_provider(fixture, "corp", PROVIDER_DIRECTORY), OK);

@@ -135,7 +135,7 @@ static void test_import__meets_freezes_and_quarantines(void **state)
 static void test_import__meets_the_rules_for_tags(void **state)
 {
     (void)state;
-    for (unsigned level = LEVEL_OPERATIONS; level <= LEVEL_GUARANTEES; level++) {
+    for (unsigned level = LEVEL_6; level <= LEVEL_7; level++) {
         struct catalog_fixture fixture;
 
         shop_open_at(&fixture, level);
@@ -144,7 +144,7 @@ static void test_import__meets_the_rules_for_tags(void **state)
         assert_int_equal(import(&fixture, "a", "dev/old/web", "prod/shop/web"), OK);
         fixture_image(&fixture, "dev/old/web", "one", "latest");
         assert_int_equal(import(&fixture, "b", "dev/old/web", "prod/shop/api"),
-                         level == LEVEL_GUARANTEES ? ERROR_INVALID : OK);
+                         level == LEVEL_7 ? ERROR_INVALID : OK);
         fixture_release(&fixture);
     }
 }

@@ -69,7 +69,7 @@ static void test_backup_put__holds_up_the_collection(void **state)
     (void)state;
     fixture_init(&fixture);
     assert_int_equal(put(&fixture, "nightly", HOUR_MS), ERROR_UNSUPPORTED);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     assert_int_equal(fixture_blob(&fixture, "dev/a", "nobody needs it"), OK);
     fixture.time_ms += 2 * HOUR_MS;
     assert_int_equal(put(&fixture, "nightly", HOUR_MS), OK);
@@ -97,7 +97,7 @@ static void test_backup_put__one_that_was_broken_off_is_over_by_itself(void **st
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     assert_int_equal(fixture_blob(&fixture, "dev/a", "nobody needs it"), OK);
     assert_int_equal(put(&fixture, "nightly", HOUR_MS), OK);
     catalog_read(fixture.catalog, &txn);
@@ -119,7 +119,7 @@ static void test_backup_put__lasts_its_time_when_clocks_are_set_back(void **stat
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_RELEASES);
+    fixture_set_level(&fixture, LEVEL_9);
     fixture.time_ms += 1000 * HOUR_MS;
     assert_int_equal(fixture_blob(&fixture, "dev/a", "nobody needs it"), OK);
     fixture.time_ms += 2 * HOUR_MS;
@@ -142,7 +142,7 @@ static void test_backup_put__has_limits(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     memset(name, 'x', sizeof name - 1);
     name[sizeof name - 1] = '\0';
     assert_int_equal(put(&fixture, name, HOUR_MS), ERROR_INVALID);
@@ -241,7 +241,7 @@ static void check_adopted(struct catalog_fixture *fixture, const char *id, const
     assert_int_equal(table_count(&txn, TABLE_FORMER_CAS), 0); /* Nobody trusts them any more. */
     assert_int_equal(catalog_last_backup(&txn), 0);
     assert_int_equal(catalog_user(&txn, text_of("ann"), &user), OK);
-    assert_int_equal(catalog_level(&txn), LEVEL_OPERATIONS);
+    assert_int_equal(catalog_level(&txn), LEVEL_6);
     catalog_read_end(&txn);
 }
 
@@ -261,7 +261,7 @@ static void test_adoption__replaces_the_cluster_and_keeps_the_rest(void **state)
     (void)state;
     fixture_init(&fixture);
     assert_int_equal(create(&fixture, old_id, "old key", 1, NULL), OK);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     assert_int_equal(fixture_put_user(&fixture, &ann), OK);
     replace_ca(&fixture);
     image = fixture_image(&fixture, "dev/a", "an image", "1.0");

@@ -38,7 +38,7 @@ static void test_known_key_put__adds_replaces_and_removes(void **state)
     (void)state;
     fixture_init(&fixture);
     assert_int_equal(put(&fixture, "hq", bytes_of(ours, sizeof ours)), ERROR_UNSUPPORTED);
-    fixture_set_level(&fixture, LEVEL_REMOTES);
+    fixture_set_level(&fixture, LEVEL_5);
     assert_int_equal(put(&fixture, "hq", bytes_of(ours, sizeof ours)), OK);
     assert_int_equal(put(&fixture, "branch", bytes_of(ours, sizeof ours)), OK);
     assert_int_equal(put(&fixture, "hq", bytes_of(theirs, sizeof theirs)), OK);
@@ -58,7 +58,7 @@ static void test_known_key_put__has_a_limit(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_REMOTES);
+    fixture_set_level(&fixture, LEVEL_5);
     for (unsigned i = 0; i < KNOWN_KEYS_MAX; i++) {
         snprintf(name, sizeof name, "site-%u", i);
         assert_int_equal(put(&fixture, name, bytes_of(ours, sizeof ours)), OK);

@@ -22,7 +22,7 @@ static void begin(struct catalog_fixture *fixture)
     const struct user_record admin = {.name = text_of("admin"), .bindings = text_of("\x90")};
 
     fixture_init(fixture);
-    fixture_set_level(fixture, LEVEL_OPERATIONS);
+    fixture_set_level(fixture, LEVEL_6);
     assert_int_equal(fixture_put_user(fixture, &admin), OK);
 }
 

@@ -18,7 +18,7 @@
 static void begin(struct catalog_fixture *fixture)
 {
     fixture_init(fixture);
-    fixture_set_level(fixture, LEVEL_OPERATIONS);
+    fixture_set_level(fixture, LEVEL_6);
 }
 
 static uint64_t seen_now(struct catalog_fixture *fixture)
@@ -244,7 +244,7 @@ static void test_bundle__carries_settings_only(void **state)
     begin(&fixture);
     command = fixture_command();
     id = fixture_id(&fixture);
-    command_member_announce(&command, &id, text_of("node/x"), 1, LEVEL_OPERATIONS, text_of("1.0"));
+    command_member_announce(&command, &id, text_of("node/x"), 1, LEVEL_6, text_of("1.0"));
     assert_int_equal(apply_bundle(&fixture, seen_now(&fixture), &command, 1), ERROR_INVALID);
     inner = user_named(&fixture, "ann");
     command = fixture_command();

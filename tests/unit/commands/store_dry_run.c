@@ -103,8 +103,8 @@ static void test_try__foretells_the_result_and_changes_no_later_state(void **sta
     (void)state;
     fixture_init(&tried);
     fixture_init(&plain);
-    fixture_set_level(&tried, LEVEL_GUARANTEES);
-    fixture_set_level(&plain, LEVEL_GUARANTEES);
+    fixture_set_level(&tried, LEVEL_7);
+    fixture_set_level(&plain, LEVEL_7);
     fuzz_init(&fuzz, 63);
     fuzz.carries_content = true;
     for (unsigned i = 0; i < 3000; i++) {
@@ -145,7 +145,7 @@ static void test_seen__only_a_change_of_settings_refuses_the_command(void **stat
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_GUARANTEES);
+    fixture_set_level(&fixture, LEVEL_7);
     seen = fixture.index;
     (void)fixture_image(&fixture, "other", "a", "1");
     assert_int_equal(put_quota_having_seen(&fixture, seen), OK);
@@ -170,7 +170,7 @@ static void test_try__shows_the_outside_groups_of_a_group(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_GUARANTEES);
+    fixture_set_level(&fixture, LEVEL_7);
     id = fixture_id(&fixture);
     command_provider_put(&command, &id, text_of("admin"), &provider);
     assert_int_equal(fixture_apply(&fixture, &command), OK);

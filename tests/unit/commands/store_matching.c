@@ -65,7 +65,7 @@ static void run_in_bundle(void (*function)(struct catalog_txn *txn))
     catalog_close(fixture.catalog);
     fixture_add_rows(&fixture, &row, 1);
     fixture_open(&fixture);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     id = fixture_id(&fixture);
     command_begin(&inner, row.kind, &id, text_of("admin"));
     pack_nil(&inner);

@@ -109,7 +109,7 @@ static void test_signing_key__cannot_be_replaced_below_its_level(void **state)
     uint8_t key[SIGNATURE_KEY_SIZE];
 
     (void)state;
-    shop_open_at(&fixture, LEVEL_RELEASES - 1);
+    shop_open_at(&fixture, LEVEL_9 - 1);
     make_key(&fixture, key);
     assert_int_equal(fixture_signing_key(&fixture, command_signing_key_prepare, key),
                      ERROR_UNSUPPORTED);
@@ -234,7 +234,7 @@ static void test_gate_drill__wants_one_that_is_fresh_passed_and_quick(void **sta
 static int setup_before_proofs(void **state)
 {
     *state = memory_zero(sizeof(struct catalog_fixture));
-    shop_open_at(*state, LEVEL_GUARANTEES);
+    shop_open_at(*state, LEVEL_7);
     return 0;
 }
 
@@ -260,8 +260,8 @@ static void test_gate_drill__wants_proof_and_knows_hangs_from_its_level_on(void 
     make_key(fixture, key);
     assert_int_equal(record(fixture, "a", key, UNPROVEN), OK);
     assert_string_equal(attempt(fixture, "1"), "");
-    shop_announce(fixture, 1, LEVEL_VERIFIED);
-    shop_announce(fixture, 2, LEVEL_VERIFIED);
+    shop_announce(fixture, 1, LEVEL_8);
+    shop_announce(fixture, 2, LEVEL_8);
     put = fixture_put_of("dev/shop/web", "next");
     put.tags = &tag;
     put.n_tags = 1;
@@ -294,8 +294,8 @@ static void test_gate_drill__ignores_other_clusters_from_its_level_on(void **sta
     make_key(fixture, key);
     assert_int_equal(record(fixture, "a", key, ELSEWHERE(true)), OK);
     assert_string_equal(attempt(fixture, "1"), "");
-    shop_announce(fixture, 1, LEVEL_VERIFIED);
-    shop_announce(fixture, 2, LEVEL_VERIFIED);
+    shop_announce(fixture, 1, LEVEL_8);
+    shop_announce(fixture, 2, LEVEL_8);
     push(fixture, "next");
     assert_string_equal(attempt(fixture, "2"), "DRILL_MISSING");
     assert_int_equal(record(fixture, "b", key, RESULT(true, 0, 90)), OK);

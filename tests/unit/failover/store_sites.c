@@ -25,7 +25,7 @@ static int form(void **state)
     static struct catalog_fixture fixture;
 
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_VERIFIED);
+    fixture_set_level(&fixture, LEVEL_8);
     assert_int_equal(site_create(&fixture, "dr", 2), OK);
     for (uint64_t id = 2; id <= 6; id++) {
         site_join(&fixture, id, id <= 3 ? IN("") : IN("dr"));
@@ -186,8 +186,7 @@ static void test_sites__a_join_names_its_site_once_main_is_the_standby(void **st
         struct buffer command = fixture_command();
         struct command_id id = fixture_id(fixture);
 
-        command_member_announce(&command, &id, text_of("node/x"), member, LEVEL_RELEASES,
-                                text_of("1.0"));
+        command_member_announce(&command, &id, text_of("node/x"), member, LEVEL_9, text_of("1.0"));
         assert_int_equal(fixture_apply(fixture, &command), OK);
     }
     site_join(fixture, 7, IN(""));
@@ -297,14 +296,14 @@ static size_t change_main(struct catalog_fixture *fixture, unsigned copies)
 static void test_sites__the_active_one_keeps_its_record_from_level_9_on(void **state)
 {
     (void)state;
-    for (unsigned level = LEVEL_VERIFIED; level <= LEVEL_RELEASES; level++) {
+    for (unsigned level = LEVEL_8; level <= LEVEL_9; level++) {
         struct catalog_fixture fixture;
 
         fixture_init(&fixture);
         fixture_set_level(&fixture, level);
         assert_int_equal(change_main(&fixture, 2), 1);
         assert_int_equal(site_update_member(&fixture, 1, IN("west")), ERROR_DENIED);
-        assert_int_equal(change_main(&fixture, 0), level == LEVEL_RELEASES ? 1 : 0);
+        assert_int_equal(change_main(&fixture, 0), level == LEVEL_9 ? 1 : 0);
         /* A record without settings does not keep a single node from renaming its site. */
         assert_int_equal(site_update_member(&fixture, 1, IN("west")), OK);
         assert_int_equal(count_records(&fixture), 0);

@@ -42,9 +42,9 @@ static void test_witness__needs_its_level_and_stays_one(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_GUARANTEES - 1);
+    fixture_set_level(&fixture, LEVEL_7 - 1);
     assert_int_equal(put(&fixture, 3, "small", true), ERROR_INVALID);
-    fixture_set_level(&fixture, LEVEL_GUARANTEES);
+    fixture_set_level(&fixture, LEVEL_7);
     assert_int_equal(put(&fixture, 2, "large", false), OK);
     assert_int_equal(put(&fixture, 3, "small", true), OK);
     /* Each announces a new address. */

@@ -107,7 +107,7 @@ static void test_zones__a_heavier_member_only_gains(void **state)
 static void form(struct catalog_fixture *fixture)
 {
     fixture_init(fixture);
-    fixture_set_level(fixture, LEVEL_VERIFIED);
+    fixture_set_level(fixture, LEVEL_8);
     assert_int_equal(site_update_member(fixture, 1, ZONE("a")), OK);
     site_join(fixture, 2, ZONE("a"));
     site_join(fixture, 3, ZONE("b"));
@@ -213,10 +213,10 @@ static void test_labels__need_their_level_and_valid_values(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_VERIFIED - 1);
+    fixture_set_level(&fixture, LEVEL_8 - 1);
     assert_int_equal(site_join_only(&fixture, 2, ZONE("a")), ERROR_INVALID);
     assert_int_equal(site_update_member(&fixture, 1, ZONE("a")), ERROR_UNSUPPORTED);
-    fixture_set_level(&fixture, LEVEL_VERIFIED);
+    fixture_set_level(&fixture, LEVEL_8);
     assert_int_equal(site_update_member(&fixture, 1, ZONE("a\"b")), ERROR_INVALID);
     assert_int_equal(site_update_member(&fixture, 1, (struct label_change){.weight = 101}),
                      ERROR_INVALID);

@@ -130,7 +130,7 @@ static void test_chart_images__invalid_settings_are_refused(void **state)
     for (size_t i = 0; i < sizeof gates / sizeof gates[0]; i++) {
         assert_int_equal(shop_gate(*state, gates[i]), ERROR_INVALID);
     }
-    shop_open_at(&older, LEVEL_GUARANTEES);
+    shop_open_at(&older, LEVEL_7);
     assert_int_equal(shop_gate(&older, TYPE), ERROR_INVALID);
     fixture_release(&older);
 }
@@ -161,7 +161,7 @@ static void test_chart_images__a_long_history_is_not_read_to_its_end(void **stat
     struct catalog_fixture older;
 
     read_long_history(*state, PRESENCE_IN_STAGE); /* Withdrawals have records of their own. */
-    shop_open_at(&older, LEVEL_VERIFIED);
+    shop_open_at(&older, LEVEL_8);
     read_long_history(&older, PRESENCE_UNREAD);
     fixture_release(&older);
 }

@@ -67,7 +67,7 @@ static void test_declared_images__stay_while_their_chart_is_in_the_stage(void **
         {"prod/shop/web:1.0.0", false, false},
         {"prod/shop/web:1.0.1", true, false},
         {"prod/shop/web-api:1.0.0", true, false},
-        {"prod/shop/web:1.0.0", true, false, LEVEL_VERIFIED},
+        {"prod/shop/web:1.0.0", true, false, LEVEL_8},
     };
     static const char *const versions[] = {"1.0.0", "1.0.1", "1.0.2", "1.0.3"};
 

@@ -121,14 +121,13 @@ static void test_provenance__says_which_build_context_gives_a_source(void **stat
         unsigned level;
         const char *details, *text, *next;
     } cases[] = {
-        {LEVEL_VERIFIED, BY_BUILDKIT "}", "names no sourceUri", "a local directory has no source"},
-        {LEVEL_VERIFIED, BY_BUILDKIT ",\"sourceUri\":\"web\"}", "names no ref", "after #"},
-        {LEVEL_VERIFIED, BY_BUILDKIT ",\"sourceUri\":\"web\",\"ref\":\"main\"}", "ref is main",
-         "after #"},
-        {LEVEL_VERIFIED, BY_BUILDKIT ",\"sourceUri\":\"web\",\"ref\":\"refs/heads/x\"}",
+        {LEVEL_8, BY_BUILDKIT "}", "names no sourceUri", "a local directory has no source"},
+        {LEVEL_8, BY_BUILDKIT ",\"sourceUri\":\"web\"}", "names no ref", "after #"},
+        {LEVEL_8, BY_BUILDKIT ",\"sourceUri\":\"web\",\"ref\":\"main\"}", "ref is main", "after #"},
+        {LEVEL_8, BY_BUILDKIT ",\"sourceUri\":\"web\",\"ref\":\"refs/heads/x\"}",
          "ref is refs/heads/x", "as the gate wants"},
-        {LEVEL_VERIFIED, "{\"buildType\":\"other\"}", "names no sourceUri", "as the gate wants"},
-        {LEVEL_VERIFIED - 1, BY_BUILDKIT "}", "sourceUri is not said", "as the gate wants"},
+        {LEVEL_8, "{\"buildType\":\"other\"}", "names no sourceUri", "as the gate wants"},
+        {LEVEL_8 - 1, BY_BUILDKIT "}", "sourceUri is not said", "as the gate wants"},
     };
 
     (void)state;
@@ -169,7 +168,7 @@ static void test_vsa__asks_for_levels(void **state)
 static struct digest summarize(struct catalog_fixture *fixture, const struct digest *image,
                                const char *signer, const char *details)
 {
-    const struct found found = {signer, EVIDENCE_VSA, details, .level = LEVEL_VERIFIED};
+    const struct found found = {signer, EVIDENCE_VSA, details, .level = LEVEL_8};
 
     return evidence_attach(fixture, details, image, &found);
 }
@@ -201,12 +200,12 @@ static void test_vsa__a_failure_passes_no_gate_and_is_read_again_after_an_upgrad
 {
     struct catalog_fixture *fixture = *state;
     struct digest image = push(fixture, GATE("vsa", ",\"onMissing\":\"pass\""));
-    struct found found = {"ci", EVIDENCE_VSA, FAILED("10", "v"), .level = LEVEL_VERIFIED - 1};
+    struct found found = {"ci", EVIDENCE_VSA, FAILED("10", "v"), .level = LEVEL_8 - 1};
     struct digest failure = evidence_attach(fixture, "failure", &image, &found);
     struct digest trust = evidence_trust(fixture);
 
     ASSERT_GATE(fixture, GATE_PENDING, "EVIDENCE_UNVERIFIED");
-    found.level = LEVEL_VERIFIED;
+    found.level = LEVEL_8;
     assert_int_equal(evidence_record(fixture, &image, &failure, &trust, &found), OK);
     ASSERT_GATE(fixture, GATE_FAIL, "VSA_MISSING");
     guard(fixture, GATE("attestation", ",\"predicateType\":\"" EVIDENCE_VSA "\""));
@@ -467,10 +466,10 @@ static void test_pipeline__a_trusted_root_waits_for_all_members(void **state)
     struct catalog_fixture fixture;
 
     (void)state;
-    shop_open_at(&fixture, LEVEL_GUARANTEES - 1);
+    shop_open_at(&fixture, LEVEL_7 - 1);
     assert_int_equal(shop_pipeline(&fixture, "shop", document), ERROR_INVALID);
-    shop_announce(&fixture, 1, LEVEL_GUARANTEES);
-    shop_announce(&fixture, 2, LEVEL_GUARANTEES);
+    shop_announce(&fixture, 1, LEVEL_7);
+    shop_announce(&fixture, 2, LEVEL_7);
     assert_int_equal(shop_pipeline(&fixture, "shop", document), OK);
     fixture_release(&fixture);
 }

@@ -286,7 +286,7 @@ static void test_status__a_removed_reporter_passes_nothing(void **state)
     assert_int_equal(report(fixture, "anonymous", &image, "e2e", STATUS_SUCCESS, 0), OK);
     assert_int_equal(shop_commit(fixture, "A").status, OK);
 
-    shop_open_at(&old, LEVEL_CLIENTS);
+    shop_open_at(&old, LEVEL_3);
     guard(&old, "status", contexts);
     push_sized(&old, "one", "1.0", 10, "");
     assert_int_equal(report(&old, "ci", &image, "e2e", STATUS_SUCCESS, 0), OK);

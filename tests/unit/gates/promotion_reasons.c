@@ -66,7 +66,7 @@ static void test_reasons__are_cut_as_older_members_cut_them(void **state)
     const char *quoted;
 
     (void)state;
-    shop_open_at(&fixture, LEVEL_GUARANTEES - 1);
+    shop_open_at(&fixture, LEVEL_7 - 1);
     outcome = refuse_signature(&fixture, &refusal);
     quoted = strstr(outcome.text, "does not count: ");
     assert_non_null(quoted);

@@ -368,7 +368,7 @@ static void test_upgrade__keeps_stored_settings_and_ends_their_loopholes(void **
     struct digest image;
 
     (void)state;
-    shop_open_at(fixture, LEVEL_VERIFIED - 1);
+    shop_open_at(fixture, LEVEL_8 - 1);
     assert_int_equal(evidence_guard(fixture, SCANNER_KEYS, LIMIT(FOR_IMAGES)), ERROR_INVALID);
     assert_int_equal(
         evidence_guard(fixture, SCANNER_KEYS, LIMIT(",\"allowIncomplete\":[\"old_worker\"]")),
@@ -383,8 +383,8 @@ static void test_upgrade__keeps_stored_settings_and_ends_their_loopholes(void **
     ASSERT_GATE(fixture, GATE_PASS, "SCAN_MISSING");
     assert_int_equal(count_outdated(fixture), 2);
 
-    shop_announce(fixture, 1, LEVEL_VERIFIED);
-    shop_announce(fixture, 2, LEVEL_VERIFIED);
+    shop_announce(fixture, 1, LEVEL_8);
+    shop_announce(fixture, 2, LEVEL_8);
     ASSERT_GATE(fixture, GATE_FAIL, "SCAN_MISSING");
     set_gate(fixture, LIMIT(",\"scanners\":[\"grype\"]"));
     assert_int_equal(count_outdated(fixture), 1);
@@ -403,14 +403,14 @@ static void test_upgrade__keeps_stored_entries_of_deny_and_ignores_their_spaces(
     struct digest image;
 
     (void)state;
-    shop_open_at(fixture, LEVEL_VERIFIED - 1);
+    shop_open_at(fixture, LEVEL_8 - 1);
     image = push(fixture, DENY("\"CVE-*\",\" CVE-1 \""));
     scanner_find(fixture, &image, HIGH("\"CVE-1 a\""));
     ASSERT_GATE(fixture, GATE_PASS, "");
     assert_int_equal(count_outdated(fixture), 2);
 
-    shop_announce(fixture, 1, LEVEL_VERIFIED);
-    shop_announce(fixture, 2, LEVEL_VERIFIED);
+    shop_announce(fixture, 1, LEVEL_8);
+    shop_announce(fixture, 2, LEVEL_8);
     ASSERT_GATE(fixture, GATE_FAIL, "VULNERABILITY_DENIED");
     set_gate(fixture, DENY("\"CVE-*\",\"CVE-1\""));
     assert_int_equal(count_outdated(fixture), 1);
@@ -446,7 +446,7 @@ static void test_pipeline__refuses_what_cannot_work(void **state)
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
         assert_int_equal(evidence_guard(*state, bad[i].keys, bad[i].gate), ERROR_INVALID);
     }
-    shop_open_at(&older, LEVEL_GUARANTEES - 1);
+    shop_open_at(&older, LEVEL_7 - 1);
     assert_int_equal(evidence_guard(&older, SCANNER_KEYS, LIMIT("")), ERROR_INVALID);
     fixture_release(&older);
 }

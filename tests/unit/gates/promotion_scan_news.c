@@ -259,7 +259,7 @@ static void test_refused__once_and_approvals_stay(void **state)
 static int earlier_setup(void **state)
 {
     *state = memory_zero(sizeof(struct catalog_fixture));
-    shop_open_at(*state, LEVEL_GUARANTEES);
+    shop_open_at(*state, LEVEL_7);
     return 0;
 }
 

@@ -88,7 +88,7 @@ static void test_scanner_vote__not_below_its_level(void **state)
     struct catalog_fixture fixture;
 
     (void)state;
-    shop_open_at(&fixture, LEVEL_GUARANTEES);
+    shop_open_at(&fixture, LEVEL_7);
     assert_int_equal(shop_pipeline(&fixture, "shop", GUARDED("shop", SCANNER_KEYS ",")), OK);
     scanner_cover(&fixture, "**");
     assert_false(waits(&fixture));

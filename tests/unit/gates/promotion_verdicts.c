@@ -216,7 +216,7 @@ static void verify(struct world *world, const struct team *team, const struct pi
                                           world->image,
                                           task->evidence,
                                           &facts,
-                                          LEVEL_RELEASES,
+                                          LEVEL_9,
                                           &former};
 
     while (!digest_equal(&piece->digest, &task->evidence)) {
@@ -577,7 +577,7 @@ static void test_kept__is_collected_after_its_image(void **state)
 
 static void test_verdicts__keep_their_meaning_below_the_level(void **state)
 {
-    struct world *world = world_open(LEVEL_RELEASES - 1);
+    struct world *world = world_open(LEVEL_9 - 1);
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(&world->fixture);
     struct piece *piece = sign(world, &world->teams[0], CI, false, false);

@@ -144,7 +144,7 @@ static int set_up(void **state)
 {
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_GUARANTEES);
+    fixture_set_level(&fixture, LEVEL_7);
     patterns = fixture_command();
     pack_array(&patterns, 1);
     pack_text(&patterns, "dev/**");
@@ -442,7 +442,7 @@ static void test_blobs__are_shared_and_stay_while_a_row_names_them(void **state)
 
     (void)state;
     assert_int_equal(store(&web, "findings", "names"), ERROR_INVALID);
-    fixture_set_level(&fixture, LEVEL_VERIFIED);
+    fixture_set_level(&fixture, LEVEL_8);
     assert_int_equal(store(&web, "findings", "names"), OK);
     assert_int_equal(store(&other, "findings", "names"), OK);
     assert_int_equal(store(&web, "newer", "names"), OK);
@@ -462,7 +462,7 @@ static void test_blobs__a_migration_replaces_only_the_row_that_it_has_read(void 
 
     (void)state;
     assert_int_equal(record(&trivy, &web, 7, "old", NULL), OK);
-    fixture_set_level(&fixture, LEVEL_VERIFIED);
+    fixture_set_level(&fixture, LEVEL_8);
     assert_int_equal(APPLY(command_scan_migrate, &trivy, &web, &seen, text_of("summary"), &blobs),
                      ERROR_CONFLICT);
     blobs.names.digest.algorithm = 0;

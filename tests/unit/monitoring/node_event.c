@@ -215,7 +215,7 @@ static void test_event__none_below_its_level(void **state)
     struct catalog_fixture fixture;
 
     (void)state;
-    shop_open_at(&fixture, LEVEL_GUARANTEES - 1);
+    shop_open_at(&fixture, LEVEL_7 - 1);
     (void)fixture_image(&fixture, DEV, "a", "1");
     assert_int_equal(last_event(&fixture), 0);
     fixture_end(&fixture);

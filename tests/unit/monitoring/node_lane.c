@@ -82,7 +82,7 @@ static int set_up(void **state)
     catalog_close(fixture.catalog);
     fixture_add_rows(&fixture, &row, 1);
     fixture_open(&fixture);
-    fixture_set_level(&fixture, LEVEL_GUARANTEES);
+    fixture_set_level(&fixture, LEVEL_7);
     put_webhook("prod/**");
     return 0;
 }

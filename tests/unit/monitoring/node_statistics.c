@@ -40,7 +40,7 @@ static void test_pulls__follow_their_repository(void **state)
     fixture_init(&fixture);
     assert_int_equal(fixture_blob(&fixture, "old", "a"), OK);
     assert_int_equal(add(&fixture, STATISTIC_PULLS, "old", 1), ERROR_UNSUPPORTED);
-    fixture_set_level(&fixture, LEVEL_GUARANTEES);
+    fixture_set_level(&fixture, LEVEL_7);
     assert_int_equal(add(&fixture, STATISTIC_N, "", 1), ERROR_INVALID);
     assert_int_equal(add(&fixture, STATISTIC_PULLS, "old", 2), OK);
     assert_int_equal(add(&fixture, STATISTIC_PULLS, "old", 3), OK);
@@ -65,7 +65,7 @@ static void test_periods__old_ones_go_and_a_level_lasts(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_GUARANTEES);
+    fixture_set_level(&fixture, LEVEL_7);
     for (unsigned day = 0; day < 450; day++) {
         fixture.time_ms = (fixture.time_ms / statistics_days.ms + 1) * statistics_days.ms;
         assert_int_equal(add(&fixture, STATISTIC_HITS, "hub", 2), OK);

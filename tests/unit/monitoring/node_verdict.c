@@ -587,7 +587,7 @@ static void test_lag__is_the_age_of_the_oldest_missing_entry_or_blob(void **stat
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_VERIFIED);
+    fixture_set_level(&fixture, LEVEL_8);
     assert_int_equal(site_create(&fixture, "dr", 0), OK);
     begin_sites(2);
     assert_true(lag_at(&fixture, 0) == SITE_LAG_UNKNOWN);

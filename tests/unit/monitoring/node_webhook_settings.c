@@ -22,7 +22,7 @@ static int begin(void **state)
 {
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_GUARANTEES);
+    fixture_set_level(&fixture, LEVEL_7);
     return 0;
 }
 

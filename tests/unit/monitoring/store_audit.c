@@ -130,7 +130,7 @@ static void test_users__before_and_after_without_secrets(void **state)
     uint64_t n;
 
     (void)state;
-    begin(&fixture, LEVEL_CLIENTS);
+    begin(&fixture, LEVEL_3);
     command = user_command(&fixture, "root", "**", ACTION_ADMIN, SECRET);
     expect(&fixture, &command, "user.added root admin 192.0.2.7  -> {\"grants\":[\"admin:**\"]}");
     command = user_command(&fixture, "ann", "dev/web", ACTION_PULL | ACTION_PUSH, SECRET);
@@ -169,7 +169,7 @@ static void test_groups__long_lists_show_what_differs(void **state)
     char name[16];
 
     (void)state;
-    begin(&fixture, LEVEL_CLIENTS);
+    begin(&fixture, LEVEL_3);
     for (unsigned i = 0; i < 300; i++) {
         snprintf(name, sizeof name, "u%05u", i);
         command = user_command(&fixture, name, "x", ACTION_PULL, SECRET);
@@ -212,7 +212,7 @@ static void test_settings__pushes_are_no_changes_of_quotas(void **state)
     uint64_t n;
 
     (void)state;
-    begin(&fixture, LEVEL_CLIENTS);
+    begin(&fixture, LEVEL_3);
     command = fixture_command();
     id = fixture_id(&fixture);
     command_quota_put(&command, &id, text_of("admin"), text_of("dev/*"), &quota);
@@ -256,7 +256,7 @@ static void test_members__tokens_and_keys_have_no_secrets(void **state)
     uint64_t n;
 
     (void)state;
-    begin(&fixture, LEVEL_CLIENTS);
+    begin(&fixture, LEVEL_3);
     command = fixture_command();
     id = fixture_id(&fixture);
     command_join_token_put(&command, &id, text_of("admin"), bytes_of(SECRET, 32), 3600000, 2);
@@ -299,7 +299,7 @@ static void test_content__each_deletion_is_told(void **state)
     uint64_t n;
 
     (void)state;
-    begin(&fixture, LEVEL_CLIENTS);
+    begin(&fixture, LEVEL_3);
     command = fixture_command();
     id = fixture_id(&fixture);
     command_collection_put(&command, &id, text_of("admin"), &lease);
@@ -345,7 +345,7 @@ static void test_groups__only_new_mappings_are_told(void **state)
     struct command_id id;
 
     (void)state;
-    begin(&fixture, LEVEL_PEOPLE);
+    begin(&fixture, LEVEL_4);
     command = fixture_command();
     id = fixture_id(&fixture);
     command_provider_put(&command, &id, text_of("admin"), &source);
@@ -385,7 +385,7 @@ static void test_leases__only_what_ends_them_is_told(void **state)
     uint64_t soon_ms, n;
 
     (void)state;
-    begin(&fixture, LEVEL_PEOPLE);
+    begin(&fixture, LEVEL_4);
     digest = fixture_image(&fixture, "dev/web", "image", "1.0");
     digest_format(&digest, text);
     soon_ms = fixture.time_ms + 3600000;
@@ -411,7 +411,7 @@ static void test_leases__only_what_ends_them_is_told(void **state)
     end(&fixture);
 }
 
-/* Members of LEVEL_CLIENTS write no record of a lease: a newer one must not, either. */
+/* Members of LEVEL_3 write no record of a lease: a newer one must not, either. */
 static void test_leases__not_below_their_level(void **state)
 {
     struct catalog_fixture fixture;
@@ -420,7 +420,7 @@ static void test_leases__not_below_their_level(void **state)
     uint64_t n;
 
     (void)state;
-    begin(&fixture, LEVEL_CLIENTS);
+    begin(&fixture, LEVEL_3);
     digest = fixture_image(&fixture, "dev/web", "image", "1.0");
     command = lease_command(&fixture, &digest, 0, false);
     assert_int_equal(fixture_apply(&fixture, &command), OK);
@@ -437,7 +437,7 @@ static void test_audit__below_the_level_nothing_is_new(void **state)
     struct buffer command;
 
     (void)state;
-    begin(&fixture, LEVEL_CLIENTS - 1);
+    begin(&fixture, LEVEL_3 - 1);
     command = user_command(&fixture, "ann", "dev/web", ACTION_PULL, SECRET);
     assert_int_equal(fixture_apply(&fixture, &command), OK);
     assert_int_equal(newest(&fixture).n, 0);
@@ -451,7 +451,7 @@ static void test_audit__records_are_found_by_time(void **state)
     uint64_t first_ms;
 
     (void)state;
-    begin(&fixture, LEVEL_CLIENTS);
+    begin(&fixture, LEVEL_3);
     first_ms = fixture.time_ms + 10;
     for (unsigned i = 0; i < 10; i++) { /* Ten milliseconds apart. */
         struct buffer command = user_command(&fixture, "ann", "x", 1u << i, SECRET);
@@ -478,7 +478,7 @@ static void test_remotes__content_comes_and_goes_in_silence(void **state)
     uint64_t n;
 
     (void)state;
-    begin(&fixture, LEVEL_REMOTES);
+    begin(&fixture, LEVEL_5);
     command = fixture_command();
     id = fixture_id(&fixture);
     command_remote_put(&command, &id, text_of("ann"), text_of("hub"),

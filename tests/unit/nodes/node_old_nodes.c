@@ -106,11 +106,11 @@ static void test_old_nodes__an_unknown_report_is_awaited_and_a_late_one_warns_ag
     struct catalog_fixture fixture;
 
     (void)state;
-    take_over(&fixture, LEVEL_VERIFIED);
+    take_over(&fixture, LEVEL_8);
     assert_int_not_equal(report(&fixture, node_of(2, OLD_NODE_SILENT, 0, 0, "")), OK);
     fixture_end(&fixture);
 
-    take_over(&fixture, LEVEL_RELEASES);
+    take_over(&fixture, LEVEL_9);
     assert_int_equal(report(&fixture, node_of(2, OLD_NODE_SILENT, 0, 0, "")), OK);
     assert_int_equal(report(&fixture, node_of(2, OLD_NODE_FAILED, 0, 0, "")), OK);
     expect(&fixture, 1, true);
@@ -144,7 +144,7 @@ static void test_old_nodes__forgetting_one_ends_only_what_it_covers(void **state
 
     (void)state;
     named.committed = 80;
-    take_over(&fixture, LEVEL_RELEASES);
+    take_over(&fixture, LEVEL_9);
     assert_int_equal(report(&fixture, named), OK);
     /* Each case reports once before the node is forgotten, and once afterwards. */
     for (uint64_t round = 1; round <= 2; round++) {

@@ -79,8 +79,7 @@ static void add_member(struct world *world, unsigned number)
     assert_int_equal(fixture_apply(&world->catalog, &command), OK);
     command = fixture_command();
     id = fixture_id(&world->catalog);
-    command_member_announce(&command, &id, text_of("node/x"), number, LEVEL_OPERATIONS,
-                            text_of("1.0"));
+    command_member_announce(&command, &id, text_of("node/x"), number, LEVEL_6, text_of("1.0"));
     assert_int_equal(fixture_apply(&world->catalog, &command), OK);
 }
 

@@ -97,7 +97,7 @@ static void test_ca_replace__keeps_the_former_ones(void **state)
     (void)state;
     create(&fixture);
     assert_int_equal(replace(&fixture, "ca 0", 1), ERROR_UNSUPPORTED);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     assert_cas(&fixture, "ca 0,key 0;", "key 0");
     assert_int_equal(replace(&fixture, "ca 0", 1), OK);
     assert_cas(&fixture, "ca 1,key 1;ca 0,bridge 1;", "key 0");
@@ -132,7 +132,7 @@ static void test_ca_forget__waits_for_every_member(void **state)
 
     (void)state;
     create(&fixture);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     assert_int_equal(forget(&fixture, false), ERROR_NOT_FOUND);
     assert_int_equal(replace(&fixture, "ca 0", 1), OK);
     command = fixture_command();
@@ -167,7 +167,7 @@ static void test_member_certificates__go_with_the_member(void **state)
 
     (void)state;
     create(&fixture);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     assert_int_equal(tell(&fixture, 7, "ca 0"), ERROR_NOT_FOUND);
     assert_int_equal(tell(&fixture, 1, "ca 0"), OK);
     catalog_read(fixture.catalog, &txn);
@@ -205,7 +205,7 @@ static void test_certificates_clear__leaves_the_present_ca(void **state)
 
     (void)state;
     create(&fixture);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     assert_int_equal(replace(&fixture, "ca 0", 1), OK);
     assert_int_equal(tell(&fixture, 1, "ca 1"), OK);
     catalog_close(fixture.catalog);

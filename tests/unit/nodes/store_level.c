@@ -151,13 +151,13 @@ static void test_level__stays_while_a_member_gets_a_new_disk(void **state)
     (void)state;
     begin(&fixture);
     for (uint64_t member = 1; member <= 3; member++) {
-        assert_int_equal(announce(&fixture, member, LEVEL_OPERATIONS, "1.0"), OK);
+        assert_int_equal(announce(&fixture, member, LEVEL_6, "1.0"), OK);
     }
     assert_int_equal(announce(&fixture, 1, NEXT_LEVEL, "2.0"), OK);
     assert_int_equal(announce(&fixture, 2, NEXT_LEVEL, "2.0"), OK);
     add_member(&fixture, 4, "node-3");
-    assert_int_equal(level_now(&fixture), LEVEL_OPERATIONS);
-    assert_int_equal(announce(&fixture, 4, LEVEL_OPERATIONS, "1.0"), OK);
+    assert_int_equal(level_now(&fixture), LEVEL_6);
+    assert_int_equal(announce(&fixture, 4, LEVEL_6, "1.0"), OK);
     assert_int_equal(announce(&fixture, 4, NEXT_LEVEL, "2.0"), OK);
     assert_int_equal(level_now(&fixture), NEXT_LEVEL);
     fixture_end(&fixture);
@@ -254,12 +254,12 @@ static void test_newcomer__counts_for_pushes_once_it_has_announced_itself(void *
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_VERIFIED);
+    fixture_set_level(&fixture, LEVEL_8);
     add_member(&fixture, 2, "node-2");
     add_member(&fixture, 3, "node-2"); /* A second attempt. */
     add_member(&fixture, 4, "node-3");
     assert_int_equal(push_one_copy(&fixture, "a"), OK);
-    assert_int_equal(announce(&fixture, 3, LEVEL_VERIFIED, "1.0"), OK);
+    assert_int_equal(announce(&fixture, 3, LEVEL_8, "1.0"), OK);
     assert_int_equal(push_one_copy(&fixture, "b"), ERROR_UNAVAILABLE);
     /* Nothing that follows lowers the number again. */
     add_member(&fixture, 3, "node-2");
@@ -279,7 +279,7 @@ static void test_newcomer__counts_at_once_below_its_level(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_GUARANTEES);
+    fixture_set_level(&fixture, LEVEL_7);
     add_member(&fixture, 2, "node-2");
     assert_int_equal(push_one_copy(&fixture, "a"), ERROR_UNAVAILABLE);
     fixture_end(&fixture);

@@ -286,7 +286,7 @@ static void test_user__an_admin_without_a_password_does_not_count(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     assert_int_equal(put_user(&fixture, "admin", "**", ACTION_ADMIN), OK);
     bindings_init(&bindings, "**", ACTION_ADMIN);
     user.bindings = buffer_view(&bindings);
@@ -412,11 +412,11 @@ static void test_user__accounts_have_an_index_from_their_level_on(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_CLIENTS);
+    fixture_set_level(&fixture, LEVEL_3);
     assert_int_equal(put_user(&fixture, "ann", "**", ACTION_PULL), OK);
     assert_int_equal(put_account(&fixture, "ann-ci", "**", ACTION_PULL, "ann"), OK);
     assert_int_equal(accounts_in_index(&fixture), 0);
-    fixture_set_level(&fixture, LEVEL_PEOPLE);
+    fixture_set_level(&fixture, LEVEL_4);
     assert_int_equal(put_account(&fixture, "ann", "**", ACTION_PULL, "bob"), ERROR_INVALID);
     assert_int_equal(put_account(&fixture, "an", "**", ACTION_PULL, "bob"), OK);
     assert_int_equal(accounts_in_index(&fixture), 2);

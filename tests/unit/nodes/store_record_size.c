@@ -135,7 +135,7 @@ static void test_record_size__the_largest_record_fits_a_snapshot_of_version_0_8(
     struct catalog_fixture fixture;
 
     (void)state;
-    begin(&fixture, LEVEL_RELEASES);
+    begin(&fixture, LEVEL_9);
     assert_int_equal(write_records(&fixture, (size_t[]){0, RECORD_SIZE_MAX + 1}, 2),
                      ERROR_TOO_LARGE);
     assert_non_null(strstr(fixture.result.why.text, "Split the change"));
@@ -181,13 +181,13 @@ static void test_record_size__older_records_stay_usable_but_do_not_grow(void **s
         struct catalog_fixture fixture;
         unsigned seed = i;
 
-        begin(&fixture, LEVEL_VERIFIED);
+        begin(&fixture, LEVEL_8);
         step(&fixture, false, &seed);
         assert_int_equal(write_records(&fixture, (size_t[]){0, (size_t)OLD_FRAME_MAX * i + 1}, 2),
                          OK);
         catalog_close(fixture.catalog);
         fixture_open(&fixture);
-        fixture_set_level(&fixture, LEVEL_RELEASES);
+        fixture_set_level(&fixture, LEVEL_9);
         assert_true(copy_by_snapshot(&fixture) > OLD_FRAME_MAX);
         for (unsigned k = 0; k < 6; k++) {
             step(&fixture, true, &seed);

@@ -164,8 +164,7 @@ static void test_recovery__a_take_over_keeps_the_site_and_only_its_own_cluster_f
     form(&fixture);
     for (uint64_t member = 1; member <= 3; member++) {
         id = fixture_id(&fixture);
-        command_member_announce(&command, &id, text_of("node/x"), member, LEVEL_VERIFIED,
-                                text_of("1.0"));
+        command_member_announce(&command, &id, text_of("node/x"), member, LEVEL_8, text_of("1.0"));
         assert_int_equal(fixture_apply(&fixture, &command), OK);
         command = fixture_command();
     }
@@ -199,12 +198,11 @@ static void test_recovery__no_former_ca_is_trusted(void **state)
 
     (void)state;
     form(&fixture);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     for (uint64_t member = 2; member <= 3; member++) {
         command = fixture_command();
         id = fixture_id(&fixture);
-        command_member_announce(&command, &id, text_of("node/x"), member, LEVEL_OPERATIONS,
-                                text_of("1.0"));
+        command_member_announce(&command, &id, text_of("node/x"), member, LEVEL_6, text_of("1.0"));
         assert_int_equal(fixture_apply(&fixture, &command), OK);
     }
     command = fixture_command();

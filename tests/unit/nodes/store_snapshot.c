@@ -239,7 +239,7 @@ static void test_fuzz__unfiled_content_is_in_snapshots(void **state)
 
         fixture_init(&all);
         fixture_init(&restored);
-        fixture_set_level(&all, LEVEL_GUARANTEES);
+        fixture_set_level(&all, LEVEL_7);
         run_init(&run, seed);
         run.fuzz.carries_content = true;
         run.index = all.index;

@@ -82,7 +82,7 @@ static struct world *open_world(unsigned seed)
     world->random = world->seed = seed;
     fixture_init(&world->fixture);
     world->fixture.time_ms = (uint64_t)(world->true_ms = START_MS);
-    fixture_set_level(&world->fixture, LEVEL_RELEASES);
+    fixture_set_level(&world->fixture, LEVEL_9);
     world->true_ms = (int64_t)world->fixture.time_ms;
     return world;
 }

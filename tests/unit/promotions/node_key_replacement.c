@@ -173,8 +173,8 @@ static void test_keys__count_until_they_are_forgotten(void **state)
     struct issued issued[7];
 
     (void)state;
-    begin(&fixture, LEVEL_RELEASES);
-    begin(&old, LEVEL_RELEASES);
+    begin(&fixture, LEVEL_9);
+    begin(&old, LEVEL_9);
     for (size_t i = 0; i < 7; i++) { /* More than FORMER_CAS_MAX. */
         if (i > 0) {
             rotate(&fixture);
@@ -200,13 +200,13 @@ static void test_keys__are_not_replaced_below_the_level(void **state)
     struct issued issued;
 
     (void)state;
-    begin(&fixture, LEVEL_VERIFIED);
+    begin(&fixture, LEVEL_8);
     issued = issue(&fixture);
     rotate(&fixture);
     forget(&fixture);
     rotate(&fixture);
     assert_int_equal(accepted(&fixture, &issued), ALL);
-    fixture_set_level(&fixture, LEVEL_RELEASES);
+    fixture_set_level(&fixture, LEVEL_9);
     forget(&fixture);
     assert_int_equal(accepted(&fixture, &issued), ALL & ~BIT(JOIN));
     rotate(&fixture);
@@ -223,7 +223,7 @@ static void test_keys__a_restore_keeps_only_the_present_ones(void **state)
     struct issued former, present;
 
     (void)state;
-    begin(&fixture, LEVEL_RELEASES);
+    begin(&fixture, LEVEL_9);
     former = issue(&fixture);
     rotate(&fixture);
     present = issue(&fixture);
@@ -247,8 +247,8 @@ static void test_session__does_not_outlast_its_first_key(void **state)
     struct buffer *text = &early.texts[SESSION];
 
     (void)state;
-    begin(&fixture, LEVEL_RELEASES);
-    begin(&copy, LEVEL_RELEASES);
+    begin(&fixture, LEVEL_9);
+    begin(&copy, LEVEL_9);
     early = issue(&copy);
     fixture.time_ms = copy.time_ms;
     rotate(&fixture);

@@ -56,9 +56,9 @@ static void test_stage_report__a_check_is_kept_or_counted_as_lost(void **state)
         {SHOP_LEVEL_OWN, CHECK_OF("e2e"), "bob", "e2e", "first", 0},
         {SHOP_LEVEL_OWN, EITHER, "alice", "load", "", 0},
         {SHOP_LEVEL_OWN, EITHER, "alice", "e2e", "", 0},
-        {LEVEL_VERIFIED, CHECK_OF("e2e"), "alice", "e2e", "", 1},
-        {LEVEL_VERIFIED, CHECK_OF("e2e"), "carol", "e2e", "first", 0},
-        {LEVEL_VERIFIED, EITHER, "carol", "e2e", "", 0},
+        {LEVEL_8, CHECK_OF("e2e"), "alice", "e2e", "", 1},
+        {LEVEL_8, CHECK_OF("e2e"), "carol", "e2e", "first", 0},
+        {LEVEL_8, EITHER, "carol", "e2e", "", 0},
     };
 
     (void)state;

@@ -44,7 +44,7 @@ static void test_sources__invalid_lists_are_refused(void **state)
                          ERROR_INVALID);
         assert_non_null(strstr(why.text, cases[i][1]));
     }
-    shop_open_at(&older, LEVEL_GUARANTEES);
+    shop_open_at(&older, LEVEL_7);
     assert_int_equal(shop_pipeline(&older, "shop", JOINED), ERROR_INVALID);
     assert_int_equal(shop_pipeline(&older, "shop", PIPELINE(REGIONS)), OK);
     fixture_release(&older);

@@ -184,7 +184,7 @@ static void test_awaited__not_with_older_members(void **state)
     struct catalog_fixture fixture = {0};
 
     (void)state;
-    shop_open_at(&fixture, LEVEL_GUARANTEES - 1);
+    shop_open_at(&fixture, LEVEL_7 - 1);
     (void)request(&fixture, MANAGERS);
     assert_int_equal(found(&fixture), 0);
     fixture_release(&fixture);

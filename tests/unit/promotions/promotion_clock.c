@@ -200,7 +200,7 @@ static const struct mistake {
     {2 * HOUR_MS, SHOP_LEVEL_OWN},
     {-YEAR_MS, SHOP_LEVEL_OWN},
     {-2 * (int64_t)HOUR_MS, SHOP_LEVEL_OWN},
-    {YEAR_MS, LEVEL_VERIFIED},
+    {YEAR_MS, LEVEL_8},
 };
 
 /* What the leader does when the clocks have changed. */

@@ -234,7 +234,7 @@ static void test_closure__the_largest_pushes_can_be_promoted(void **state)
     char name[32];
 
     (void)state;
-    shop_open_at(&fixture, LEVEL_GUARANTEES - 1);
+    shop_open_at(&fixture, LEVEL_7 - 1);
     assert_int_equal(shop_gate(&fixture, "\"type\":\"shape\",\"noForeignLayers\":true"), OK);
     for (size_t i = 0; i < n; i++) {
         snprintf(name, sizeof name, "layer %zu", i);
@@ -250,8 +250,8 @@ static void test_closure__the_largest_pushes_can_be_promoted(void **state)
     result = shop_create(&fixture, "A", "prod", "dev/shop/web", "A");
     assert_int_equal(result.status, ERROR_TOO_LARGE);
     assert_non_null(strstr(result.text, "5001st digest"));
-    shop_announce(&fixture, 1, LEVEL_GUARANTEES);
-    shop_announce(&fixture, 2, LEVEL_GUARANTEES);
+    shop_announce(&fixture, 1, LEVEL_7);
+    shop_announce(&fixture, 2, LEVEL_7);
     promote_whole(&fixture, "A", 1 + n);
 
     /* Gates visit an image as often as the index names it. */

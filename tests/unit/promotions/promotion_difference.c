@@ -221,7 +221,7 @@ static void test_difference__stories(void **state)
 static void test_difference__rejections_are_indexed_from_level_9_on(void **state)
 {
     (void)state;
-    for (unsigned level = LEVEL_RELEASES - 1; level <= LEVEL_RELEASES; level++) {
+    for (unsigned level = LEVEL_9 - 1; level <= LEVEL_9; level++) {
         struct catalog_fixture fixture;
         struct promotion rejected;
         struct catalog_txn txn;
@@ -234,7 +234,7 @@ static void test_difference__rejections_are_indexed_from_level_9_on(void **state
         catalog_read(fixture.catalog, &txn);
         error = rejection_load(&txn, text_of("prod/shop/web"), &image, &rejected);
         catalog_read_end(&txn);
-        assert_int_equal(error, level == LEVEL_RELEASES ? OK : ERROR_NOT_FOUND);
+        assert_int_equal(error, level == LEVEL_9 ? OK : ERROR_NOT_FOUND);
         if (error == OK) {
             assert_true(bytes_equal_string(rejection_actor(&rejected), "alice"));
             promotion_destroy(&rejected);

@@ -81,7 +81,7 @@ static void test_distinct__is_refused_where_it_cannot_work(void **state)
                                "\"type\":\"approvals\",\"distinct\":true,\"rules\":[{\"users\":["
                                "\"alice\",\"bob\"],\"min\":2},{\"users\":[\"bob\"]}]"),
                      ERROR_INVALID);
-    shop_open_at(&older, LEVEL_GUARANTEES - 1);
+    shop_open_at(&older, LEVEL_7 - 1);
     assert_int_equal(shop_gate(&older, TWO_RULES ",\"distinct\":true"), ERROR_INVALID);
     assert_int_equal(shop_gate(&older, TWO_RULES ",\"distinct\":false"), ERROR_INVALID);
     fixture_release(&older);

@@ -53,7 +53,7 @@ static void test_forms__new_ones_wait_for_their_level_and_are_refused_as_before(
          OK}};
     struct catalog_fixture older;
 
-    shop_open_at(&older, LEVEL_GUARANTEES - 1);
+    shop_open_at(&older, LEVEL_7 - 1);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         if (put(&older, cases[i].of_pipeline, cases[i].of_stage) != cases[i].before ||
             put(*state, cases[i].of_pipeline, cases[i].of_stage) != cases[i].now) {

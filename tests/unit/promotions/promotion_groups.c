@@ -76,11 +76,11 @@ static void test_groups__decide_changes_and_overrides_only_after_an_upgrade(void
     for (size_t i = 0; i < sizeof documents / sizeof documents[0]; i++) {
         struct catalog_fixture fixture;
 
-        shop_open_at(&fixture, LEVEL_CLIENTS - 1);
+        shop_open_at(&fixture, LEVEL_3 - 1);
         assert_int_equal(shop_pipeline(&fixture, "shop", documents[i]), ERROR_INVALID);
         assert_non_null(strstr(fixture.result.why.text, "cluster groups require a newer"));
-        shop_announce(&fixture, 1, LEVEL_CLIENTS);
-        shop_announce(&fixture, 2, LEVEL_CLIENTS);
+        shop_announce(&fixture, 1, LEVEL_3);
+        shop_announce(&fixture, 2, LEVEL_3);
         assert_int_equal(shop_pipeline(&fixture, "shop", documents[i]), OK);
         fixture_end(&fixture);
     }

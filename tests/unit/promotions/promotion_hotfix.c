@@ -291,7 +291,7 @@ static void test_hotfix__is_refused_below_its_level(void **state)
     struct catalog_fixture fixture;
 
     (void)state;
-    shop_open_at(&fixture, LEVEL_VERIFIED - 1);
+    shop_open_at(&fixture, LEVEL_8 - 1);
     assert_int_equal(shop_pipeline(&fixture, "shop", PROD(ALLOWED)), ERROR_INVALID);
     assert_int_equal(shop_pipeline(&fixture, "shop", PROD(LINE("\"minor\""))), ERROR_INVALID);
     open_frozen(&fixture, PROD("\"override\":{\"group\":\"sre\",\"min\":2}"));

@@ -181,7 +181,7 @@ static void test_linked__both_commands_require_their_level(void **state)
     struct catalog_fixture fixture;
 
     (void)state;
-    shop_open_at(&fixture, LEVEL_VERIFIED - 1);
+    shop_open_at(&fixture, LEVEL_8 - 1);
     (void)fixture_image(&fixture, DEV, "one", "1.0");
     assert_int_equal(shop_pipeline(&fixture, "shop", DOCUMENT), OK);
     assert_int_equal(ask(&fixture, "E", "U", "", NULL).error, ERROR_UNSUPPORTED);

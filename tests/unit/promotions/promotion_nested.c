@@ -1,4 +1,4 @@
-/* Nested indexes in promotions and retention, before and from LEVEL_VERIFIED. */
+/* Nested indexes in promotions and retention, before and from LEVEL_8. */
 
 #include "promotion/record/image_walk.h"
 #include "tests/lib/nested_fixture.h"
@@ -12,7 +12,7 @@ static void raise_level(struct catalog_fixture *fixture, unsigned level)
 
 static void begin(struct catalog_fixture *fixture, unsigned level, unsigned depth)
 {
-    shop_open_at(fixture, LEVEL_GUARANTEES);
+    shop_open_at(fixture, LEVEL_7);
     assert_int_equal(nested_chain(fixture, WEB, depth), OK);
     raise_level(fixture, level);
 }
@@ -26,8 +26,8 @@ static void count_manifest(void *data, const struct image_manifest *manifest)
 static void test_gates__see_the_depth_of_their_level(void **state)
 {
     (void)state;
-    for (unsigned level = LEVEL_GUARANTEES; level <= LEVEL_VERIFIED; level++) {
-        unsigned limit = level == LEVEL_VERIFIED ? 8 : 3;
+    for (unsigned level = LEVEL_7; level <= LEVEL_8; level++) {
+        unsigned limit = level == LEVEL_8 ? 8 : 3;
         struct catalog_fixture fixture;
         struct catalog_txn txn;
 
@@ -40,7 +40,7 @@ static void test_gates__see_the_depth_of_their_level(void **state)
             assert_int_equal(image_walk(&txn, text_of(WEB), &root, count_manifest, &n_walked),
                              depth <= limit);
             assert_int_equal(image_search(&txn, text_of(WEB), &root, count_manifest, &n_searched),
-                             depth <= limit || level < LEVEL_VERIFIED);
+                             depth <= limit || level < LEVEL_8);
             assert_int_equal(n_walked, 1 + (depth < limit ? depth : limit));
             assert_int_equal(n_searched, n_walked);
         }
@@ -54,16 +54,16 @@ static void test_promotion__a_shortcut_does_not_hide_the_depth(void **state)
     static const unsigned children[] = {0, 8};
 
     (void)state;
-    for (unsigned level = LEVEL_GUARANTEES; level <= LEVEL_VERIFIED; level++) {
+    for (unsigned level = LEVEL_7; level <= LEVEL_8; level++) {
         struct catalog_fixture fixture;
 
-        begin(&fixture, LEVEL_GUARANTEES, 8);
+        begin(&fixture, LEVEL_7, 8);
         assert_int_equal(nested_put(&fixture, WEB, 9, children, 2, "deep"), OK);
         raise_level(&fixture, level);
         assert_int_equal(shop_create(&fixture, "A", "test", WEB, "nested").error, OK);
         assert_int_equal(shop_commit(&fixture, "A").status, OK);
         assert_int_equal(shop_create(&fixture, "B", "test", WEB, "deep").error,
-                         level == LEVEL_VERIFIED ? ERROR_TOO_LARGE : OK);
+                         level == LEVEL_8 ? ERROR_TOO_LARGE : OK);
         fixture_end(&fixture);
     }
 }
@@ -71,10 +71,10 @@ static void test_promotion__a_shortcut_does_not_hide_the_depth(void **state)
 static void test_size__a_partly_read_image_allows_no_growth(void **state)
 {
     (void)state;
-    for (unsigned level = LEVEL_GUARANTEES; level <= LEVEL_VERIFIED; level++) {
+    for (unsigned level = LEVEL_7; level <= LEVEL_8; level++) {
         struct catalog_fixture fixture;
 
-        shop_open_at(&fixture, LEVEL_GUARANTEES);
+        shop_open_at(&fixture, LEVEL_7);
         nested_beyond_limit(&fixture, WEB);
         assert_int_equal(shop_gate(&fixture, "\"type\":\"soak\",\"min\":\"1h\""), OK);
         fixture.time_ms += 2 * HOUR_MS;
@@ -85,8 +85,7 @@ static void test_size__a_partly_read_image_allows_no_growth(void **state)
                          OK);
         fixture_image(&fixture, WEB, "a much larger image", "deep");
         assert_int_equal(shop_create(&fixture, "B", "prod", WEB, "deep").error, OK);
-        assert_string_equal(shop_commit(&fixture, "B").code,
-                            level == LEVEL_VERIFIED ? "IMAGE_GREW" : "");
+        assert_string_equal(shop_commit(&fixture, "B").code, level == LEVEL_8 ? "IMAGE_GREW" : "");
         fixture_end(&fixture);
     }
 }
@@ -94,10 +93,10 @@ static void test_size__a_partly_read_image_allows_no_growth(void **state)
 static void test_approvals__anybody_may_have_built_an_unread_part(void **state)
 {
     (void)state;
-    for (unsigned level = LEVEL_GUARANTEES; level <= LEVEL_VERIFIED; level++) {
+    for (unsigned level = LEVEL_7; level <= LEVEL_8; level++) {
         struct catalog_fixture fixture;
 
-        shop_open_at(&fixture, LEVEL_GUARANTEES);
+        shop_open_at(&fixture, LEVEL_7);
         nested_beyond_limit(&fixture, WEB);
         assert_int_equal(
             shop_gate(&fixture,
@@ -106,7 +105,7 @@ static void test_approvals__anybody_may_have_built_an_unread_part(void **state)
         assert_int_equal(shop_create(&fixture, "A", "prod", WEB, "deep").error, OK);
         raise_level(&fixture, level);
         assert_int_equal(shop_decide(&fixture, "alice", "A", true).status,
-                         level == LEVEL_VERIFIED ? ERROR_NOT_ELIGIBLE : OK);
+                         level == LEVEL_8 ? ERROR_NOT_ELIGIBLE : OK);
         fixture_end(&fixture);
     }
 }
@@ -143,13 +142,13 @@ static void test_retention__leases_and_holds_reach_every_level(void **state)
     for (enum guard guard = LEASE_ON_IMAGE; guard <= HOLD_ON_IMAGE; guard++) {
         unsigned old_limit = guard == HOLD_ON_IMAGE ? 2 : 1;
 
-        assert_true(is_kept(LEVEL_GUARANTEES, old_limit, guard));
-        assert_false(is_kept(LEVEL_GUARANTEES, old_limit + 1, guard));
-        assert_true(is_kept(LEVEL_VERIFIED, 8, guard));
-        assert_true(is_kept(LEVEL_VERIFIED, 12, guard));
+        assert_true(is_kept(LEVEL_7, old_limit, guard));
+        assert_false(is_kept(LEVEL_7, old_limit + 1, guard));
+        assert_true(is_kept(LEVEL_8, 8, guard));
+        assert_true(is_kept(LEVEL_8, 12, guard));
     }
-    assert_false(is_kept(LEVEL_VERIFIED, 8, LEASE_ELSEWHERE));
-    assert_true(is_kept(LEVEL_VERIFIED, 9, LEASE_ELSEWHERE));
+    assert_false(is_kept(LEVEL_8, 8, LEASE_ELSEWHERE));
+    assert_true(is_kept(LEVEL_8, 9, LEASE_ELSEWHERE));
 }
 
 int main(void)

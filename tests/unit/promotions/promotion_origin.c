@@ -141,7 +141,7 @@ static void test_gate__needs_an_issuer_and_the_level(void **state)
 
     assert_int_equal(shop_gate(fixture, "\"type\":\"origin\",\"repository\":\"org/web\""),
                      ERROR_INVALID);
-    shop_open_at(&old, LEVEL_CLIENTS);
+    shop_open_at(&old, LEVEL_3);
     assert_int_not_equal(shop_gate(&old, GATE), OK);
     fixture_release(&old);
 }

@@ -200,7 +200,7 @@ static void test_override__a_second_one_adds_to_the_first(void **state)
         const char *code; /* The code with which the commit ends an hour later. */
     } cases[] = {
         {SHOP_LEVEL_OWN, "size", "soak", 0, 0, ""},
-        {LEVEL_VERIFIED, "size", "soak", 0, 0, "IMAGE_TOO_LARGE"},
+        {LEVEL_8, "size", "soak", 0, 0, "IMAGE_TOO_LARGE"},
         {SHOP_LEVEL_OWN, "size,soak", "soak", 0, 0, ""},
         {SHOP_LEVEL_OWN, "size", "soak", HOUR_MS, 0, "IMAGE_TOO_LARGE"},
         {SHOP_LEVEL_OWN, "size", "soak", 0, HOUR_MS, "SOAK_TOO_SHORT"},
@@ -236,7 +236,7 @@ static void test_override__of_approvals_needs_somebody_who_took_no_part(void **s
         bool passes;
     } cases[] = {
         {SHOP_LEVEL_OWN, REVIEW, {"alice", "bob"}, false},
-        {LEVEL_VERIFIED, REVIEW, {"alice", "bob"}, true},
+        {LEVEL_8, REVIEW, {"alice", "bob"}, true},
         {SHOP_LEVEL_OWN, REVIEW, {"alice", "carol"}, true},
         {SHOP_LEVEL_OWN, REVIEW, {"alice", "bob", "carol"}, true},
         {SHOP_LEVEL_OWN, REVIEW, {"carol"}, false},

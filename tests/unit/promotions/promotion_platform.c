@@ -92,7 +92,7 @@ static void test_platform__in_a_shape_gate(void **state)
     assert_shape(SHOP_LEVEL_OWN, "\"linux/arm64\",\"linux/aarch64\",\"linux/arm\"", "");
     assert_shape(SHOP_LEVEL_OWN, "\"linux/arm64\",\"linux/arm/v6\"", "PLATFORM_MISSING");
     assert_shape(SHOP_LEVEL_OWN, "\"linux/arm64\"", "PLATFORM_DENIED");
-    assert_shape(LEVEL_GUARANTEES - 1, "\"linux/arm64\",\"linux/arm\"", "PLATFORM_MISSING");
+    assert_shape(LEVEL_7 - 1, "\"linux/arm64\",\"linux/arm\"", "PLATFORM_MISSING");
 }
 
 int main(void)

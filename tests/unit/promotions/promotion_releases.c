@@ -219,7 +219,7 @@ static void test_releases__are_the_same_before_and_after_an_upgrade(void **state
         if (history->needs_level_9) {
             continue;
         }
-        story = open_story(LEVEL_VERIFIED, "", "");
+        story = open_story(LEVEL_8, "", "");
         play(story, history->steps);
         assert_answer(story, history->steps, history->answer, "the replay");
         release_upgrade(&story->fixture);
@@ -234,7 +234,7 @@ static void test_releases__from_before_the_upgrade_can_be_restored(void **state)
 {
     (void)state;
     for (unsigned is_migrated = 0; is_migrated < 2; is_migrated++) {
-        struct story *story = open_story(LEVEL_VERIFIED, "", "");
+        struct story *story = open_story(LEVEL_8, "", "");
 
         play(story, "9fc0a1b, 0a1b2c3, 1b2c3d4");
         assert_int_equal(request_step(story, "<1").last.error, ERROR_UNSUPPORTED);
@@ -285,7 +285,7 @@ static void test_releases__of_a_revived_request_do_not_replace_later_ones(void *
 
 static void test_releases__with_numbered_suffixes_are_variants_at_level_9(void **state)
 {
-    struct story *story = open_story(LEVEL_RELEASES, "", "");
+    struct story *story = open_story(LEVEL_9, "", "");
 
     (void)state;
     play(story, "1.0.0-os1, 1.0.1-os2, 1.4.2, 1.4.2-hotfix1");
@@ -329,8 +329,7 @@ static void test_tags__short_ones_move_and_old_versions_stay_out(void **state)
     (void)state;
     for (size_t i = 0; i < 2 * COUNT(rows); i++) {
         bool is_old = i % 2 == 1;
-        struct story *story =
-            open_story(is_old ? LEVEL_RELEASES : SHOP_LEVEL_OWN, rows[i / 2].stage, "");
+        struct story *story = open_story(is_old ? LEVEL_9 : SHOP_LEVEL_OWN, rows[i / 2].stage, "");
         struct release_result result;
 
         play(story, rows[i / 2].steps);
@@ -359,7 +358,7 @@ static void test_retention__keeps_patches_only_while_a_rollback_needs_them(void 
 
     (void)state;
     for (size_t i = 0; i < 2 * COUNT(rows); i++) {
-        struct story *story = open_story(i % 2 == 1 ? LEVEL_RELEASES : SHOP_LEVEL_OWN,
+        struct story *story = open_story(i % 2 == 1 ? LEVEL_9 : SHOP_LEVEL_OWN,
                                          ",\"tags\":{\"keepRevisions\":2}", "");
         struct protection protection;
         struct catalog_txn txn;

@@ -720,7 +720,7 @@ static void test_forward_only__a_repeated_job_changes_nothing(void **state)
 /* What version 0.8 could do: promotions, and rollbacks of tags. */
 static struct world *old_history(unsigned seed)
 {
-    struct world *world = open_world(seed, LEVEL_VERIFIED);
+    struct world *world = open_world(seed, LEVEL_8);
 
     for (world->step = 1; world->step < STEPS / 2; world->step++) {
         uint64_t revision = release_revision(&world->fixture, "test");

@@ -388,7 +388,7 @@ static void test_level__earlier_logs_know_no_repetition(void **state)
     struct catalog_fixture fixture;
 
     (void)state;
-    shop_open_at(&fixture, LEVEL_RESILIENCE - 1);
+    shop_open_at(&fixture, LEVEL_10 - 1);
     put_regions(&fixture, "", APPROVALS);
     (void)fixture_image(&fixture, WEB, "web", "1.0.0");
     assert_answer(ask(&fixture, "A", (struct ask){.us = "U"}), "A", "");

@@ -351,12 +351,12 @@ static void test_rollback__names_an_image_twice_from_its_level_on(void **state)
     struct digest one;
 
     fixture_release(fixture);
-    shop_open_at(fixture, LEVEL_GUARANTEES - 1);
+    shop_open_at(fixture, LEVEL_7 - 1);
     assert_int_equal(shop_pipeline(fixture, "shop", SOAKED("")), OK);
     one = promote(fixture, "A", "web-1");
     assert_int_equal(plan_twice(fixture, &one, "canary"), ERROR_INVALID);
     for (uint64_t member = 1; member <= 2; member++) {
-        shop_announce(fixture, member, LEVEL_GUARANTEES);
+        shop_announce(fixture, member, LEVEL_7);
     }
     assert_int_equal(plan_twice(fixture, &one, "canary"), OK);
     assert_int_equal(plan_twice(fixture, &one, "stable"), ERROR_INVALID);

@@ -288,7 +288,7 @@ static void test_bundle__is_judged_by_its_end(void **state)
 
 static void open_overlapping(struct catalog_fixture *fixture, const struct kind *kind)
 {
-    shop_open_at(fixture, LEVEL_OPERATIONS);
+    shop_open_at(fixture, LEVEL_6);
     kind->add(fixture);
     assert_int_equal(shop_pipeline(fixture, "shop", DOCUMENT("live/*")), OK);
     (void)fixture_image(fixture, "dev/shop/web", "one", "1");
@@ -296,8 +296,8 @@ static void open_overlapping(struct catalog_fixture *fixture, const struct kind 
 
 static void upgrade(struct catalog_fixture *fixture)
 {
-    shop_announce(fixture, 1, LEVEL_GUARANTEES);
-    shop_announce(fixture, 2, LEVEL_GUARANTEES);
+    shop_announce(fixture, 1, LEVEL_7);
+    shop_announce(fixture, 2, LEVEL_7);
 }
 
 static void test_stored__the_stage_wins_and_its_pipeline_can_change(void **state)
@@ -384,7 +384,7 @@ static void test_stored__what_a_remote_left_in_a_stage_goes_no_further(void **st
     bool is_listed = false;
 
     (void)state;
-    shop_open_at(&fixture, LEVEL_OPERATIONS);
+    shop_open_at(&fixture, LEVEL_6);
     assert_int_equal(put_remote(&fixture, "test", HUB_SETTINGS), OK);
     (void)cache_one(&fixture, "test/shop/web", "web", "1");
     upgrade(&fixture);

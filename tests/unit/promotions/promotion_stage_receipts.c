@@ -534,7 +534,7 @@ static void test_receipts__need_their_level(void **state)
     struct catalog_fixture fixture;
 
     (void)state;
-    shop_open_at(&fixture, LEVEL_GUARANTEES - 1);
+    shop_open_at(&fixture, LEVEL_7 - 1);
     assert_int_equal(shop_pipeline(&fixture, "shop", IN(RECEIPTS)), ERROR_INVALID);
     assert_int_equal(shop_pipeline(&fixture, "shop", WITH("")), OK);
     (void)promote(&fixture, "A");
@@ -547,13 +547,13 @@ static void test_receipts__a_quarantine_may_cover_an_unread_part(void **state)
     struct catalog_fixture fixture;
 
     (void)state;
-    shop_open_at(&fixture, LEVEL_GUARANTEES);
+    shop_open_at(&fixture, LEVEL_7);
     assert_int_equal(shop_pipeline(&fixture, "shop", IN(RECEIPTS)), OK);
     nested_beyond_limit(&fixture, "dev/shop/web");
     (void)promote_tag(&fixture, "A", "deep");
     (void)promote(&fixture, "B");
-    shop_announce(&fixture, 1, LEVEL_VERIFIED);
-    shop_announce(&fixture, 2, LEVEL_VERIFIED);
+    shop_announce(&fixture, 1, LEVEL_8);
+    shop_announce(&fixture, 2, LEVEL_8);
     (void)lead(&fixture);
     assert_true(has(&fixture, "9") && has(&fixture, "B"));
     quarantine(&fixture, "H1",
@@ -653,7 +653,7 @@ static void test_receipts__an_old_quarantine_covers_deep_platforms_and_outlasts_
     struct catalog_fixture fixture;
 
     (void)state;
-    shop_open_at(&fixture, LEVEL_GUARANTEES);
+    shop_open_at(&fixture, LEVEL_7);
     assert_int_equal(shop_pipeline(&fixture, "shop", IN(RECEIPTS)), OK);
     (void)push_build(&fixture, "0");
     (void)promote_tag(&fixture, "A", "alone");
@@ -664,8 +664,8 @@ static void test_receipts__an_old_quarantine_covers_deep_platforms_and_outlasts_
     (void)lead(&fixture);
     assert_true(has(&fixture, "amd") && is_served(&fixture, "amd"));
     assert_int_equal(measure_platforms(&fixture), 0);
-    shop_announce(&fixture, 1, LEVEL_VERIFIED);
-    shop_announce(&fixture, 2, LEVEL_VERIFIED);
+    shop_announce(&fixture, 1, LEVEL_8);
+    shop_announce(&fixture, 2, LEVEL_8);
     assert_true(measure_platforms(&fixture) > 0);
     (void)lead(&fixture);
     assert_false(has(&fixture, "amd") || is_served(&fixture, "amd"));
@@ -711,7 +711,7 @@ static void test_quarantine__stops_the_same_content_from_its_level_on_and_outlas
     struct digest held;
 
     (void)state;
-    shop_open_at(&fixture, LEVEL_GUARANTEES);
+    shop_open_at(&fixture, LEVEL_7);
     assert_int_equal(shop_pipeline(&fixture, "shop", IN(RECEIPTS)), OK);
     held = push_same_content(&fixture, "1");
     (void)push_same_content(&fixture, "2");
@@ -719,8 +719,8 @@ static void test_quarantine__stops_the_same_content_from_its_level_on_and_outlas
     quarantine(&fixture, "H1", (struct hold){.digest = held});
     (void)promote_tag(&fixture, "A", "2");
     assert_int_equal(shop_create(&fixture, "B", "prod", "dev/shop/web", "3").status, OK);
-    shop_announce(&fixture, 1, LEVEL_VERIFIED);
-    shop_announce(&fixture, 2, LEVEL_VERIFIED);
+    shop_announce(&fixture, 1, LEVEL_8);
+    shop_announce(&fixture, 2, LEVEL_8);
     assert_string_equal(shop_commit(&fixture, "B").code, "QUARANTINED");
     delete_and_collect(&fixture, "dev/shop/web", &held);
     assert_int_equal(shop_create(&fixture, "C", "prod", "dev/shop/web", "3").status, OK);

@@ -114,7 +114,7 @@ static void test_gate__reads_versions_as_people_write_them(void **state)
 {
     struct catalog_fixture *fixture = *state, old = {0};
 
-    shop_open_at(&old, LEVEL_OPERATIONS);
+    shop_open_at(&old, LEVEL_6);
     assert_int_equal(shop_pipeline(&old, "shop", LATER("any")), ERROR_INVALID);
     fixture_release(&old);
     use(fixture, LATER("any"));
@@ -136,7 +136,7 @@ static void test_gate__a_commit_id_of_digits_blocks_no_version(void **state)
 {
     struct catalog_fixture *fixture = *state, old = {0};
 
-    shop_open_at(&old, LEVEL_OPERATIONS);
+    shop_open_at(&old, LEVEL_6);
     use(&old, LATER("numbers"));
     assert_string_equal(release(&old, "A", "2026.1 4815162"), "");
     assert_string_equal(release(&old, "B", "2026.2"), "VERSION_NOT_LATER");

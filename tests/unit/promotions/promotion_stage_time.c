@@ -140,7 +140,7 @@ static void test_earlier_level__decides_as_its_release_did(void **state)
     struct catalog_fixture fixture;
 
     (void)state;
-    (void)begin(&fixture, LEVEL_OPERATIONS, waiting[0], "scratch/web");
+    (void)begin(&fixture, LEVEL_6, waiting[0], "scratch/web");
     rename_to(&fixture, "scratch/web", "dev/web");
     assert_true(passes(&fixture, "dev/web"));
     fixture_end(&fixture);

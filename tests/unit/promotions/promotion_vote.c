@@ -349,7 +349,7 @@ static void test_vote__not_below_its_level(void **state)
     struct catalog_fixture fixture;
 
     (void)state;
-    shop_open_at(&fixture, LEVEL_OPERATIONS);
+    shop_open_at(&fixture, LEVEL_6);
     put_pipeline(&fixture, "shop", TWO);
     fixture_image(&fixture, OLD, "one", "1.0");
     assert_int_equal(import(&fixture, "a", PROD), OK);
@@ -387,7 +387,7 @@ static void test_vote__a_new_reason_for_an_exception(void **state)
         {SHOP_LEVEL_OWN, PROD, "new", true},
         {SHOP_LEVEL_OWN, PROD, "old", false},
         {SHOP_LEVEL_OWN, "prod/unguarded/web", "new", false},
-        {LEVEL_VERIFIED, "prod/**", "new", false},
+        {LEVEL_8, "prod/**", "new", false},
     };
 
     (void)state;

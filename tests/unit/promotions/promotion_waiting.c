@@ -584,7 +584,7 @@ static void test_waiting__level_8_keeps_its_results(void **state)
     };
 
     (void)state;
-    check_stories(LEVEL_VERIFIED, stories, sizeof stories / sizeof stories[0]);
+    check_stories(LEVEL_8, stories, sizeof stories / sizeof stories[0]);
 }
 
 /* --- no automatic item is dropped without a successor ----------------------------------------- */

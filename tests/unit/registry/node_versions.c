@@ -159,7 +159,7 @@ static void test_versions__pages_follow_changes(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     for (size_t i = 0; i < sizeof tags / sizeof tags[0]; i++) {
         (void)fixture_image(&fixture, "dev/web", "one", tags[i]);
     }

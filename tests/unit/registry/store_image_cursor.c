@@ -57,7 +57,7 @@ static void test_push__a_refused_index_leaves_nothing(void **state)
     struct catalog_fixture fixture;
 
     (void)state;
-    begin(&fixture, LEVEL_VERIFIED);
+    begin(&fixture, LEVEL_8);
     assert_int_equal(nested_chain(&fixture, WEB, 8), OK);
     assert_too_deep(&fixture, nested_chain(&fixture, WEB, 9));
     assert_int_equal(fixture_manifest(&fixture, WEB, &ninth), ERROR_MANIFEST_UNKNOWN);
@@ -69,9 +69,9 @@ static void test_push__an_older_deep_index_can_be_pushed_again(void **state)
     struct catalog_fixture fixture;
 
     (void)state;
-    begin(&fixture, LEVEL_GUARANTEES);
+    begin(&fixture, LEVEL_7);
     assert_int_equal(nested_chain(&fixture, WEB, 12), OK);
-    fixture_set_level(&fixture, LEVEL_VERIFIED);
+    fixture_set_level(&fixture, LEVEL_8);
     assert_int_equal(nested_chain(&fixture, WEB, 12), OK);
     assert_too_deep(&fixture, nested_chain(&fixture, WEB, 13));
     assert_int_equal(walk(&fixture, 12, 0).error, ERROR_TOO_LARGE);
@@ -85,7 +85,7 @@ static void test_cursor__shared_children_are_read_once(void **state)
     unsigned children[1000];
 
     (void)state;
-    begin(&fixture, LEVEL_VERIFIED);
+    begin(&fixture, LEVEL_8);
     assert_int_equal(nested_chain(&fixture, WEB, 0), OK);
     for (unsigned level = 1; level <= 8; level++) {
         for (size_t i = 0; i < 1000; i++) {
@@ -109,7 +109,7 @@ static void test_cursor__a_referrer_may_list_its_subject_and_have_gaps(void **st
     struct walked walked;
 
     (void)state;
-    begin(&fixture, LEVEL_VERIFIED);
+    begin(&fixture, LEVEL_8);
     assert_int_equal(nested_chain(&fixture, WEB, 1), OK);
     put.media_type = text_of(INDEX_TYPE);
     put.subject = nested_digest(1);
@@ -148,7 +148,7 @@ static unsigned check_graph(unsigned seed, unsigned level)
             reached[n] |= reached[child];
         }
         n_deep += heights[n] > IMAGE_DEPTH_MAX;
-        is_refused = heights[n] > IMAGE_DEPTH_MAX && level >= LEVEL_VERIFIED;
+        is_refused = heights[n] > IMAGE_DEPTH_MAX && level >= LEVEL_8;
         assert_int_equal(nested_put(&fixture, WEB, n, children, n_children, NULL),
                          is_refused ? ERROR_TOO_LARGE : OK);
         if (is_refused) {
@@ -169,7 +169,7 @@ static unsigned check_graph(unsigned seed, unsigned level)
 static void test_property__a_walk_is_complete_or_says_so(void **state)
 {
     (void)state;
-    for (unsigned level = LEVEL_GUARANTEES; level <= LEVEL_VERIFIED; level++) {
+    for (unsigned level = LEVEL_7; level <= LEVEL_8; level++) {
         unsigned n_deep = 0;
 
         for (unsigned seed = 1; seed <= 20; seed++) {
@@ -185,10 +185,10 @@ static void test_restore__has_the_limit_of_its_level(void **state)
         unsigned level, depth, n_deleted;
         enum error error;
     } cases[] = {
-        {LEVEL_GUARANTEES, 4, 5, OK},   {LEVEL_GUARANTEES, 5, 6, ERROR_MANIFEST_UNKNOWN},
-        {LEVEL_GUARANTEES, 9, 1, OK},   {LEVEL_VERIFIED, 8, 9, OK},
-        {LEVEL_VERIFIED, 9, 10, OK},    {LEVEL_VERIFIED, 9, 1, OK},
-        {LEVEL_VERIFIED, 100, 101, OK}, {LEVEL_VERIFIED, 101, 102, ERROR_TOO_LARGE},
+        {LEVEL_7, 4, 5, OK},     {LEVEL_7, 5, 6, ERROR_MANIFEST_UNKNOWN},
+        {LEVEL_7, 9, 1, OK},     {LEVEL_8, 8, 9, OK},
+        {LEVEL_8, 9, 10, OK},    {LEVEL_8, 9, 1, OK},
+        {LEVEL_8, 100, 101, OK}, {LEVEL_8, 101, 102, ERROR_TOO_LARGE},
     };
 
     (void)state;
@@ -198,7 +198,7 @@ static void test_restore__has_the_limit_of_its_level(void **state)
         struct catalog_fixture fixture;
         struct command_id id;
 
-        begin(&fixture, LEVEL_GUARANTEES);
+        begin(&fixture, LEVEL_7);
         assert_int_equal(nested_chain(&fixture, WEB, cases[i].depth), OK);
         fixture_set_level(&fixture, cases[i].level);
         for (unsigned k = 0; k < cases[i].n_deleted; k++) {
@@ -234,7 +234,7 @@ static void test_remote__has_the_same_limit(void **state)
     struct catalog_fixture fixture;
 
     (void)state;
-    begin(&fixture, LEVEL_VERIFIED);
+    begin(&fixture, LEVEL_8);
     assert_int_equal(cache_chain(&fixture, 8), OK);
     assert_too_deep(&fixture, cache_chain(&fixture, 9));
     fixture_end(&fixture);
@@ -252,9 +252,9 @@ static void test_eviction__takes_a_deep_image_whole_and_no_other(void **state)
         struct catalog_txn txn;
         struct command_id id;
 
-        begin(&fixture, LEVEL_GUARANTEES);
+        begin(&fixture, LEVEL_7);
         assert_int_equal(cache_chain(&fixture, depth), OK);
-        fixture_set_level(&fixture, LEVEL_VERIFIED);
+        fixture_set_level(&fixture, LEVEL_8);
         cache_one(&fixture, CACHED, "newer", NULL);
         catalog_read(fixture.catalog, &txn);
         assert_int_equal(catalog_evictions(&txn, text_of("hub"), &goal, images, 2), 1);
@@ -279,7 +279,7 @@ static uint64_t room_beside_lease(unsigned level, unsigned depth)
     struct command_id id;
     struct usage room;
 
-    begin(&fixture, LEVEL_GUARANTEES);
+    begin(&fixture, LEVEL_7);
     assert_int_equal(cache_chain(&fixture, depth), OK);
     assert_int_equal(cache_parts(&fixture, CACHED, &(struct cached_parts){.manifest = "other"}),
                      OK);
@@ -297,10 +297,10 @@ static uint64_t room_beside_lease(unsigned level, unsigned depth)
 static void test_quota__a_partial_walk_promises_no_room(void **state)
 {
     (void)state;
-    assert_int_equal(room_beside_lease(LEVEL_GUARANTEES, 7), 5);
-    assert_int_equal(room_beside_lease(LEVEL_GUARANTEES, 8), 6);
-    assert_int_equal(room_beside_lease(LEVEL_VERIFIED, 8), 5);
-    assert_int_equal(room_beside_lease(LEVEL_VERIFIED, 9), 0);
+    assert_int_equal(room_beside_lease(LEVEL_7, 7), 5);
+    assert_int_equal(room_beside_lease(LEVEL_7, 8), 6);
+    assert_int_equal(room_beside_lease(LEVEL_8, 8), 5);
+    assert_int_equal(room_beside_lease(LEVEL_8, 9), 0);
 }
 
 /* The room in a repository with one image, while a manifest arrives that names a part of it. */
@@ -313,7 +313,7 @@ static uint64_t room_beside_arrival(const char *repository, enum reference_kind 
     struct catalog_txn txn;
     struct usage room;
 
-    begin(&fixture, LEVEL_VERIFIED);
+    begin(&fixture, LEVEL_8);
     (void)cache_one(&fixture, CACHED, "one", "v1");
     catalog_read(fixture.catalog, &txn);
     room = freeable_usage(&txn, text_of("**"), &arrival, fixture.time_ms);

@@ -95,7 +95,7 @@ static void test_newest__tags_are_in_the_order_of_their_last_change(void **state
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     fixture_image(&fixture, REPO, "one", "z");
     fixture_image(&fixture, REPO, "two", "a");
     fixture_image(&fixture, REPO, "three", "m");
@@ -117,12 +117,12 @@ static void test_newest__tags_from_before_the_order_come_after_it(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS - 1);
+    fixture_set_level(&fixture, LEVEL_6 - 1);
     fixture_image(&fixture, REPO, "one", "b");
     fixture_image(&fixture, REPO, "two", "a");
     fixture_image(&fixture, REPO, "three", "c");
     check_tags(&fixture, 2, "c a b");
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     check_tags(&fixture, 1, "c a b");
     fixture_image(&fixture, REPO, "four", "new");
     fixture_image(&fixture, REPO, "four", "b");
@@ -163,14 +163,14 @@ static void test_newest__the_leader_brings_old_tags_into_the_order(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS - 1);
+    fixture_set_level(&fixture, LEVEL_6 - 1);
     for (unsigned i = 0; i < 300; i++) { /* More than one command takes. */
         snprintf(tag, sizeof tag, "t%u", i);
         fixture_image(&fixture, "dev/many", tag, tag);
     }
     fixture_image(&fixture, REPO, "one", "b");
     fixture_image(&fixture, REPO, "two", "a");
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     fixture_image(&fixture, REPO, "three", "new");
     check_repositories(&fixture, 1, "dev/a dev/many");
     assert_int_equal(bring_into_order(&fixture), 2);
@@ -196,7 +196,7 @@ static void test_newest__an_empty_catalog_is_in_order(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     fixture_image(&fixture, REPO, "one", "a");
     catalog_read(fixture.catalog, &txn);
     assert_false(catalog_order_is_due(&txn));
@@ -211,10 +211,10 @@ static void test_newest__repositories_are_in_the_order_of_their_newest_tag(void 
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS - 1);
+    fixture_set_level(&fixture, LEVEL_6 - 1);
     fixture_image(&fixture, "old/b", "one", "1");
     fixture_image(&fixture, "old/a", "two", "1");
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     fixture_image(&fixture, "dev/z", "three", "1");
     fixture_image(&fixture, "dev/a", "four", "1");
     check_repositories(&fixture, 100, "dev/a dev/z old/a old/b");
@@ -269,7 +269,7 @@ static void test_commits__images_are_found_by_the_beginning_of_one(void **state)
     one = fixture_image(&fixture, REPO, "one", "1");
     two = fixture_image(&fixture, REPO, "two", "2");
     assert_int_equal(note(&fixture, &one, COMMIT), ERROR_UNSUPPORTED);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     assert_int_equal(note(&fixture, &one, COMMIT), OK);
     assert_int_equal(note(&fixture, &two, COMMIT), OK);
     assert_int_equal(count(&fixture, "8c3f1d2"), 2);
@@ -296,7 +296,7 @@ static void test_commits__refuses_what_is_none(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     image = fixture_image(&fixture, REPO, "one", "1");
     for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
         assert_int_equal(note(&fixture, &image, wrong[i]), ERROR_INVALID);

@@ -18,7 +18,7 @@
 static void begin(struct catalog_fixture *fixture)
 {
     fixture_init(fixture);
-    fixture_set_level(fixture, LEVEL_OPERATIONS);
+    fixture_set_level(fixture, LEVEL_6);
 }
 
 static enum error set(struct catalog_fixture *fixture, const char *glob, const char *text)
@@ -161,7 +161,7 @@ static void test_read_only__needs_its_level(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_REMOTES);
+    fixture_set_level(&fixture, LEVEL_5);
     assert_int_equal(set(&fixture, "dev/**", ""), ERROR_UNSUPPORTED);
     assert_int_equal(fixture_blob(&fixture, "dev/web", "a layer"), OK);
     fixture_end(&fixture);

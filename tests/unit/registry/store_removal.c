@@ -83,7 +83,7 @@ static void test_removal__goes_in_parts_that_leave_images_whole_and_can_be_undon
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_GUARANTEES);
+    fixture_set_level(&fixture, LEVEL_7);
     other = fixture_image(&fixture, "dev/web2", "part 0", "v0");
     for (unsigned i = 0; i < INDEXES; i++) {
         push_index(&fixture, i, &images[i]);
@@ -122,7 +122,7 @@ static void test_removal__an_image_with_many_tags_takes_several_commands(void **
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_GUARANTEES);
+    fixture_set_level(&fixture, LEVEL_7);
     (void)fixture_image(&fixture, "dev/web", "one", "first");
     for (unsigned i = 0; i < REMOVAL_WORK_MAX; i++) {
         snprintf(names[i], sizeof names[i], "%u", i);
@@ -149,12 +149,12 @@ static void test_removal__needs_its_level_and_a_repository_that_may_change(void 
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     items[0] = (struct undeletion){text_of("a"), fixture_image(&fixture, "dev/web", "one", "1")};
     items[1] = (struct undeletion){text_of("b"), digest_of_text("never pushed")};
     assert_int_equal(remove_part(&fixture, &result), ERROR_UNSUPPORTED);
     assert_int_equal(restore(&fixture, items, 2), ERROR_INVALID);
-    fixture_set_level(&fixture, LEVEL_GUARANTEES);
+    fixture_set_level(&fixture, LEVEL_7);
     assert_int_equal(restore(&fixture, items, 2), ERROR_MANIFEST_UNKNOWN);
     assert_int_equal(fixture_tag(&fixture, "dev/web", "a", &found), ERROR_MANIFEST_UNKNOWN);
     id = fixture_id(&fixture);

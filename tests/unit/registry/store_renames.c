@@ -62,7 +62,7 @@ static void start(struct catalog_fixture *fixture)
     fixture_add_rows(fixture, test_rows, 2);
     catalog_close(fixture->catalog);
     fixture_open(fixture);
-    fixture_set_level(fixture, LEVEL_OPERATIONS);
+    fixture_set_level(fixture, LEVEL_6);
 }
 
 static enum error rename_unless(struct catalog_fixture *fixture, const char *from, const char *to,
@@ -409,7 +409,7 @@ static void test_rename__history_does_not_count_as_size(void **state)
     start(&fixture);
     make_history(&fixture, rounds);
     assert_int_equal(rename_to(&fixture, OLD, NEW, 0), ERROR_DENIED);
-    fixture_set_level(&fixture, LEVEL_GUARANTEES);
+    fixture_set_level(&fixture, LEVEL_7);
     assert_int_equal(rename_to(&fixture, OLD, NEW, 0), OK);
     while (move_history(&fixture)) {
         steps++;
@@ -430,7 +430,7 @@ static void test_rename__both_names_work_while_the_history_moves(void **state)
 
     (void)state;
     start(&fixture);
-    fixture_set_level(&fixture, LEVEL_GUARANTEES);
+    fixture_set_level(&fixture, LEVEL_7);
     make_history(&fixture, rounds);
     (void)fixture_image(&fixture, OLD, "one", "zzz"); /* The last in the history's order. */
     assert_int_equal(rename_to(&fixture, OLD, NEW, 0), OK);

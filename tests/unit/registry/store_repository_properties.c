@@ -128,7 +128,7 @@ static void run(uint64_t seed, char hash[65])
     fuzz_init(&fuzz, seed);
     fuzz.ids = 1000000; /* Not those of the fixture. */
     fixture_init(&fixture);
-    fixture_set_level(&fixture, seed % 2 == 0 ? LEVEL_OPERATIONS : LEVEL_GUARANTEES);
+    fixture_set_level(&fixture, seed % 2 == 0 ? LEVEL_6 : LEVEL_7);
     for (unsigned i = 0; i < STEPS; i++) {
         struct buffer command = fixture_command();
 

@@ -159,7 +159,7 @@ static void test_remote_name__an_old_name_leads_to_the_new_one(void **state)
 
     (void)state;
     start(true);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     (void)fixture_image(&fixture, "dev/old", "one", "1");
     command = fixture_command();
     id = fixture_id(&fixture);

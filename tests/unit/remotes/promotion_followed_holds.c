@@ -23,7 +23,7 @@ static void site_init(struct catalog_fixture *site)
     catalog_close(site->catalog);
     fixture_add_rows(site, promotion_commands, promotion_commands_n);
     fixture_open(site);
-    fixture_set_level(site, LEVEL_GUARANTEES);
+    fixture_set_level(site, LEVEL_7);
     assert_int_equal(put_remote(site, "hub", HUB_SETTINGS), OK);
 }
 
@@ -159,7 +159,7 @@ static void test_team_holds__need_their_level_and_leave_room(void **state)
     site_init(&site);
     hold.is_of_team = true;
     assert_int_equal(put_numbered(&site, hold, 0), ERROR_INVALID);
-    fixture_set_level(&site, LEVEL_RELEASES);
+    fixture_set_level(&site, LEVEL_9);
     for (unsigned i = 0; i < TEAM_HOLDS_MAX; i++) {
         if (i == ACCOUNT_HOLDS_MAX) {
             assert_int_equal(put_numbered(&site, hold, i), ERROR_TOO_LARGE);
@@ -292,7 +292,7 @@ static void test_follow__only_a_lift_in_the_same_history_ends_a_quarantine(void 
         struct catalog_fixture site;
 
         site_init(&site);
-        fixture_set_level(&site, LEVEL_RELEASES);
+        fixture_set_level(&site, LEVEL_9);
         for (unsigned step = 0; step < 40; step++) {
             unsigned kind = step == 0 ? 9 : (unsigned)rand_r(&random) % 10;
             bool is_complete = kind != 1, names_cluster = kind != 2, has_lost = false;

@@ -91,7 +91,7 @@ static void test_virtual__takes_no_promotions(void **state)
 static int old_setup(void **state)
 {
     *state = memory_zero(sizeof(struct catalog_fixture));
-    shop_open_at(*state, LEVEL_OPERATIONS);
+    shop_open_at(*state, LEVEL_6);
     return 0;
 }
 

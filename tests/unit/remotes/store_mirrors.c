@@ -135,7 +135,7 @@ static void test_put__what_is_refused(void **state)
     (void)state;
     remote_fixture_init(&fixture);
     assert_int_equal(put_mirror(&fixture, "nightly", NAMED), ERROR_UNSUPPORTED); /* Level 5. */
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     assert_int_equal(put_mirror(&fixture, "night/ly", NAMED), ERROR_INVALID);
     assert_int_equal(put_mirror(&fixture, "nightly", "{}"), ERROR_INVALID);
     assert_int_equal(

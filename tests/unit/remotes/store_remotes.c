@@ -324,7 +324,7 @@ static void test_remote__needs_its_level(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_PEOPLE);
+    fixture_set_level(&fixture, LEVEL_4);
     assert_int_equal(put_remote(&fixture, "hub", HUB_SETTINGS), ERROR_UNSUPPORTED);
     fixture_end(&fixture);
 }

@@ -42,7 +42,7 @@ static void test_acme_put__the_account_stays_and_certificates_change(void **stat
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     catalog_read(fixture.catalog, &txn);
     assert_int_equal(catalog_acme(&txn, ACME_ACCOUNT, &record), ERROR_NOT_FOUND);
     catalog_read_end(&txn);
@@ -62,7 +62,7 @@ static void test_acme_put__needs_its_level(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_REMOTES);
+    fixture_set_level(&fixture, LEVEL_5);
     assert_int_equal(put(&fixture, ACME_ACCOUNT, "thumb", "one"), ERROR_UNSUPPORTED);
     fixture_end(&fixture);
 }

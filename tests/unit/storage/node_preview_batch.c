@@ -33,7 +33,7 @@ static void fill(struct catalog_fixture *fixture)
     char tag[16];
 
     fixture_init(fixture);
-    fixture_set_level(fixture, LEVEL_GUARANTEES);
+    fixture_set_level(fixture, LEVEL_7);
     for (size_t i = 0; i < 4; i++) {
         for (unsigned k = 0; k < 8; k++) {
             snprintf(tag, sizeof tag, "t%u", k);

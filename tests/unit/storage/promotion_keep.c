@@ -214,7 +214,7 @@ static void test_level_6__apply_judges_as_before(void **state)
                                     .n_tags = 1};
 
     (void)state;
-    for (unsigned level = LEVEL_OPERATIONS; level <= LEVEL_GUARANTEES; level++) {
+    for (unsigned level = LEVEL_6; level <= LEVEL_7; level++) {
         struct retention_plan plan = {.repository_size = 0};
         static struct found_tags found;
         struct buffer command;
@@ -232,9 +232,9 @@ static void test_level_6__apply_judges_as_before(void **state)
         id = fixture_id(&fixture);
         command_retention_batch(&command, &id, text_of("retention"), &batch);
         assert_int_equal(fixture_apply(&fixture, &command), OK);
-        assert_int_equal(has_tag(&fixture, WEB, "1.2.0"), level == LEVEL_GUARANTEES);
+        assert_int_equal(has_tag(&fixture, WEB, "1.2.0"), level == LEVEL_7);
         assert_int_equal(put_kind(&fixture, "charts", "chart", VERSIONS(1)),
-                         level == LEVEL_GUARANTEES ? OK : ERROR_INVALID);
+                         level == LEVEL_7 ? OK : ERROR_INVALID);
         fixture_release(&fixture);
     }
 }

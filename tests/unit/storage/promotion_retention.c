@@ -256,11 +256,11 @@ static void test_retired__tag_keeps_its_undo_period_when_another_goes(void **sta
     expire_manifest(fixture, &image, 1);
 }
 
-/* Only for the images of that rule, and from LEVEL_RESILIENCE on. */
+/* Only for the images of that rule, and from LEVEL_10 on. */
 static void test_retired__follows_a_shorter_undo_period(void **state)
 {
     (void)state;
-    for (unsigned level = LEVEL_RELEASES; level <= LEVEL_RESILIENCE; level++) {
+    for (unsigned level = LEVEL_9; level <= LEVEL_10; level++) {
         const struct retention_rule month = {.newest = 1, .undo_ms = 30 * DAY_MS};
         struct catalog_fixture fixture;
         struct digest build, version, both;
@@ -281,7 +281,7 @@ static void test_retired__follows_a_shorter_undo_period(void **state)
         fixture.time_ms += DAY_MS;
         expire_manifest(&fixture, &build, 0);
         fixture.time_ms += 2 * DAY_MS;
-        expire_manifest(&fixture, &build, level == LEVEL_RESILIENCE);
+        expire_manifest(&fixture, &build, level == LEVEL_10);
         expire_manifest(&fixture, &version, 0);
         expire_manifest(&fixture, &both, 0);
         fixture_end(&fixture);

@@ -162,7 +162,7 @@ static void test_dates__are_refused_while_an_older_member_would(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     assert_int_equal(put_dated(&fixture, "a", "a", 1000), ERROR_INVALID);
     assert_int_equal(put_dated(&fixture, "a", "a", 0), OK);
     fixture_end(&fixture);

@@ -87,7 +87,7 @@ static int teardown(void **state)
 static void test_storage__a_cold_layer_is_reserved_until_the_commit(void **state)
 {
     (void)state;
-    begin(LEVEL_VERIFIED, true);
+    begin(LEVEL_8, true);
     assert_int_equal(record().store, STORE_BUCKET);
     assert_string_equal(shop_commit(&fixture, "A").code, "LAYERS_FETCHING");
     set_holder(1, true);
@@ -103,7 +103,7 @@ static void test_storage__a_cold_layer_is_reserved_until_the_commit(void **state
 static void test_storage__a_blocked_promotion_reserves_nothing(void **state)
 {
     (void)state;
-    begin(LEVEL_VERIFIED, true);
+    begin(LEVEL_8, true);
     assert_string_equal(shop_commit(&fixture, "A").code, "LAYERS_FETCHING");
     assert_int_equal(record().store, STORE_BOTH);
     MUST(command_bucket_lost, 1, &(struct object_name){layer, 10}, 1);
@@ -124,7 +124,7 @@ static void test_storage__a_rollback_to_a_lost_blob_is_blocked_without_a_bucket(
                                         .n_items = 1};
 
     (void)state;
-    begin(LEVEL_VERIFIED, false);
+    begin(LEVEL_8, false);
     set_holder(1, true);
     set_holder(2, true);
     assert_int_equal(shop_commit(&fixture, "A").status, OK);
@@ -142,8 +142,7 @@ static struct shop_result commit_checked(const struct digest *checked)
 
     command = fixture_command();
     id = fixture_id(&fixture);
-    command_promotion_commit_checked(&command, &id, ADMIN, shop_id("A", memory), checked,
-                                     LEVEL_VERIFIED);
+    command_promotion_commit_checked(&command, &id, ADMIN, shop_id("A", memory), checked, LEVEL_8);
     return shop_result_of(&fixture, &command);
 }
 
@@ -156,7 +155,7 @@ static void test_storage__only_the_checked_plan_is_committed(void **state)
     struct digest plan;
 
     (void)state;
-    begin(LEVEL_VERIFIED, true);
+    begin(LEVEL_8, true);
     assert_string_equal(commit_checked(&none).code, "LAYERS_FETCHING");
     set_holder(1, true);
     set_holder(2, true);
@@ -188,7 +187,7 @@ static enum error import(void)
 static void test_storage__the_one_import_is_not_spent_on_a_lost_blob(void **state)
 {
     (void)state;
-    begin(LEVEL_VERIFIED, false);
+    begin(LEVEL_8, false);
     assert_int_equal(import(), ERROR_CONFLICT);
     set_holder(1, true);
     assert_int_equal(import(), OK);
@@ -197,7 +196,7 @@ static void test_storage__the_one_import_is_not_spent_on_a_lost_blob(void **stat
 static void test_storage__an_object_counts_below_its_level(void **state)
 {
     (void)state;
-    begin(LEVEL_GUARANTEES, true);
+    begin(LEVEL_7, true);
     assert_int_equal(shop_commit(&fixture, "A").status, OK);
 }
 
@@ -206,7 +205,7 @@ static void test_storage__a_lost_blob_is_waited_for_below_its_level(void **state
     struct shop_result result;
 
     (void)state;
-    begin(LEVEL_GUARANTEES, false);
+    begin(LEVEL_7, false);
     result = shop_commit(&fixture, "A");
     assert_string_equal(result.code, "REPLICAS_MISSING");
     assert_non_null(strstr(result.text, "1 of 2 digests are on fewer than 2 nodes: sha256:"));

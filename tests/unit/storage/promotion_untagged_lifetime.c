@@ -185,7 +185,7 @@ static void test_leases__an_extension_never_shortens(void **state)
     lease.digest = fixture_image(&fixture, REPO, "image", NULL);
     lease.until_ms = fixture.time_ms + KEPT_MS;
     assert_int_equal(extend(&fixture, &lease, &end_ms), ERROR_INVALID);
-    fixture_set_level(&fixture, LEVEL_GUARANTEES);
+    fixture_set_level(&fixture, LEVEL_7);
     assert_int_equal(extend(&fixture, &lease, &end_ms), OK);
     assert_int_equal(end_ms, lease.until_ms);
     assert_int_equal(put_lease(&fixture, &lease.digest, "cluster/eu", 0, false), OK);

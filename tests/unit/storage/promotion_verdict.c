@@ -481,7 +481,7 @@ static void test_verdict__every_deleter_against_every_reason(void **state)
              each++) {
             if (strchr(each->impossible, way->letter) == NULL) {
                 n_wrong += !try_case(way, each, SHOP_LEVEL_OWN);
-                n_wrong += way->deleter == DELETER_UNTAGGED && !try_case(way, each, LEVEL_VERIFIED);
+                n_wrong += way->deleter == DELETER_UNTAGGED && !try_case(way, each, LEVEL_8);
             }
         }
     }
@@ -502,7 +502,7 @@ static void test_verdict__apply_checks_again_from_level_9(void **state)
     for (size_t i = 0; i < 2 * COUNT(changes); i++) {
         bool is_old = i % 2 == 0;
 
-        scene_open(&scene, &fixture, WEB, is_old ? LEVEL_VERIFIED : SHOP_LEVEL_OWN);
+        scene_open(&scene, &fixture, WEB, is_old ? LEVEL_8 : SHOP_LEVEL_OWN);
         condemn_by_limit(&scene);
         fixture.time_ms += 10 * DAY_MS;
         changes[i / 2](&scene);

@@ -125,7 +125,7 @@ static void add_members(unsigned level)
     }
     for (uint64_t i = 1; i <= 3; i++) {
         MUST(command_member_announce, text_of("node/1"), i,
-             i == 3 || level > LEVEL_GUARANTEES ? level : LEVEL_GUARANTEES, text_of("1"));
+             i == 3 || level > LEVEL_7 ? level : LEVEL_7, text_of("1"));
     }
 }
 
@@ -141,7 +141,7 @@ static void begin_at(unsigned level)
 /* Three members, and a layer on the first two that has the object 10. */
 static void begin_stored(enum content_store store)
 {
-    begin_at(LEVEL_GUARANTEES);
+    begin_at(LEVEL_7);
     MUST(command_bucket_put, ADMIN, &bucket, false);
     assert_int_equal(set_store("", store), OK);
     push("dev/a", LARGE);
@@ -163,7 +163,7 @@ static uint64_t fields_of_record(void)
 static void test_level__an_old_member_is_named(void **state)
 {
     (void)state;
-    begin_at(LEVEL_OPERATIONS);
+    begin_at(LEVEL_6);
     assert_int_equal(RUN(command_bucket_put, ADMIN, &bucket, false), ERROR_UNSUPPORTED);
     assert_non_null(strstr(fixture.result.why.text, "node-3"));
     assert_int_equal(set_store("", STORE_BOTH), ERROR_INVALID);
@@ -176,11 +176,11 @@ static void test_level__an_old_member_is_named(void **state)
 static void test_encryption__needs_its_level(void **state)
 {
     (void)state;
-    begin_at(LEVEL_GUARANTEES);
+    begin_at(LEVEL_7);
     bucket.encryption = text_of("AES256");
     assert_int_equal(RUN(command_bucket_put, ADMIN, &bucket, false), ERROR_INVALID);
     fixture_end(&fixture);
-    begin_at(LEVEL_VERIFIED);
+    begin_at(LEVEL_8);
     bucket.encryption = text_of("AES256");
     MUST(command_bucket_put, ADMIN, &bucket, false);
     fixture_end(&fixture);
@@ -189,7 +189,7 @@ static void test_encryption__needs_its_level(void **state)
 static void test_store__follows_all_users(void **state)
 {
     (void)state;
-    begin_at(LEVEL_GUARANTEES);
+    begin_at(LEVEL_7);
     assert_int_equal(set_store("dev/*", STORE_BUCKET), ERROR_INVALID);
     MUST(command_bucket_put, ADMIN, &bucket, false);
     push("dev/a", LARGE);
@@ -467,7 +467,7 @@ static void test_adopt__is_no_reason_to_release_a_push(void **state)
 static void raise_level(void)
 {
     for (uint64_t i = 1; i <= 3; i++) {
-        MUST(command_member_announce, text_of("node/1"), i, LEVEL_VERIFIED, text_of("2"));
+        MUST(command_member_announce, text_of("node/1"), i, LEVEL_8, text_of("2"));
     }
 }
 

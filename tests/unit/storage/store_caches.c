@@ -42,7 +42,7 @@ static void start(struct catalog_fixture *fixture)
     fixture_add_rows(fixture, test_rows, 1);
     catalog_close(fixture->catalog);
     fixture_open(fixture);
-    fixture_set_level(fixture, LEVEL_OPERATIONS);
+    fixture_set_level(fixture, LEVEL_6);
 }
 
 static void set_rules(struct catalog_fixture *fixture, uint64_t n)

@@ -142,12 +142,12 @@ static void test_delete__of_an_untagged_image_fails_once_it_has_a_tag(void **sta
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_RELEASES);
+    fixture_set_level(&fixture, LEVEL_9);
     one = fixture_image(&fixture, REPOSITORY, "one", NULL);
     two = fixture_image(&fixture, REPOSITORY, "two", NULL);
     since_ms = untagged_ms(&fixture, &one);
     assert_int_equal(delete_untagged(&fixture, &one, since_ms), ERROR_INVALID);
-    fixture_set_level(&fixture, LEVEL_RESILIENCE);
+    fixture_set_level(&fixture, LEVEL_10);
     (void)fixture_image(&fixture, REPOSITORY, "one", "v1");
     assert_int_equal(delete_untagged(&fixture, &one, since_ms), ERROR_CONFLICT);
     assert_int_equal(delete_untagged(&fixture, &two, untagged_ms(&fixture, &two)), OK);
@@ -228,8 +228,8 @@ static void test_delete__by_level(void **state)
     unsigned level;
 
     (void)state;
-    for (level = LEVEL_FIRST; level <= LEVEL_CLIENTS; level++) {
-        bool is_old = level < LEVEL_CLIENTS;
+    for (level = LEVEL_FIRST; level <= LEVEL_3; level++) {
+        bool is_old = level < LEVEL_3;
 
         fixture_init(&fixture);
         child.digest = fixture_image(&fixture, REPOSITORY, "one", NULL);

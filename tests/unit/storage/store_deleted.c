@@ -22,7 +22,7 @@
 static void begin(struct catalog_fixture *fixture)
 {
     fixture_init(fixture);
-    fixture_set_level(fixture, LEVEL_OPERATIONS);
+    fixture_set_level(fixture, LEVEL_6);
 }
 
 static void collect(struct catalog_fixture *fixture)

@@ -423,8 +423,8 @@ static void test_quota__a_push_that_never_fits_evicts_nothing(void **state)
     const struct digest first = digest_of_text("image 0");
 
     (void)state;
-    for (unsigned level = LEVEL_GUARANTEES - 1; level <= LEVEL_GUARANTEES; level++) {
-        bool is_old = level < LEVEL_GUARANTEES;
+    for (unsigned level = LEVEL_7 - 1; level <= LEVEL_7; level++) {
+        bool is_old = level < LEVEL_7;
         struct catalog_fixture fixture;
         struct digest leased;
 
@@ -450,7 +450,7 @@ static void test_quota__nor_does_one_that_another_quota_refuses(void **state)
 
     (void)state;
     remote_fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_GUARANTEES);
+    fixture_set_level(&fixture, LEVEL_7);
     fill_with_small_images(&fixture);
     set_quota(&fixture, "**", 40);
     set_quota(&fixture, "dev/**", 3);

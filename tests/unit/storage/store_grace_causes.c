@@ -65,7 +65,7 @@ static enum error take_step(struct catalog_fixture *fixture, char step)
 
     switch (step) {
     case '^':
-        fixture_set_level(fixture, LEVEL_RESILIENCE);
+        fixture_set_level(fixture, LEVEL_10);
         return OK;
     case '.':
         fixture->time_ms += 20 * MINUTE_MS;
@@ -180,7 +180,7 @@ static void test_grace__ends_as_its_history_says(void **state)
         unsigned minutes;
 
         fixture_init(&fixture);
-        fixture_set_level(&fixture, LEVEL_RELEASES);
+        fixture_set_level(&fixture, LEVEL_9);
         for (const char *step = histories[i].steps; *step != '\0'; step++) {
             assert_int_equal(take_step(&fixture, *step), OK);
         }
@@ -198,7 +198,7 @@ static void test_release__needs_its_level(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_RELEASES);
+    fixture_set_level(&fixture, LEVEL_9);
     assert_int_equal(release_as_of(&fixture, 0), ERROR_UNSUPPORTED);
     fixture_end(&fixture);
 }

@@ -20,7 +20,7 @@ static int setup(void **state)
 {
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_RELEASES);
+    fixture_set_level(&fixture, LEVEL_9);
     repository = "dev/a";
     images[0] = fixture_image(&fixture, repository, "a", "a");
     images[1] = fixture_image(&fixture, repository, "b", "b");

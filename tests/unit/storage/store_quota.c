@@ -540,7 +540,7 @@ static void test_copies__the_repository_that_wants_most_holds(void **state)
 {
     (void)state;
     check_copies(LEVEL_FIRST);
-    check_copies(LEVEL_REMOTES);
+    check_copies(LEVEL_5);
 }
 
 int main(void)

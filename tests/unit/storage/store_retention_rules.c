@@ -14,7 +14,7 @@
 static void begin(struct catalog_fixture *fixture)
 {
     fixture_init(fixture);
-    fixture_set_level(fixture, LEVEL_OPERATIONS);
+    fixture_set_level(fixture, LEVEL_6);
 }
 
 /* The name of the rule that decides; "": none. */
@@ -80,7 +80,7 @@ static void test_rules__reach_a_stage_only_by_its_name(void **state)
     catalog_close(fixture.catalog);
     fixture_add_rows(&fixture, stage_rows, 1);
     fixture_open(&fixture);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     id = fixture_id(&fixture);
     command_begin(&command, KIND_STAGE, &id, text_of("ann"));
     pack_uint(&command, 1);
@@ -137,7 +137,7 @@ static void test_rules__wait_for_all_members(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_REMOTES);
+    fixture_set_level(&fixture, LEVEL_5);
     assert_int_equal(put_rule_of(&fixture, "a", "**", "*", NULL, &keep), ERROR_UNSUPPORTED);
     fixture_end(&fixture);
 }

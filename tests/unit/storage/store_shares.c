@@ -41,7 +41,7 @@ static void test_share__tells_alone_from_shared(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     one = fixture_image(&fixture, "dev/a", "one", "1"); /* 13 + 12 + 3 bytes. */
     pushed_ms = fixture.time_ms;
     assert_int_equal(fixture_blob(&fixture, "dev/a", "base"), OK);
@@ -71,7 +71,7 @@ static void test_share__goes_on_where_it_ended(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    fixture_set_level(&fixture, LEVEL_OPERATIONS);
+    fixture_set_level(&fixture, LEVEL_6);
     (void)fixture_image(&fixture, "dev/a", "one", "1");
     (void)fixture_image(&fixture, "dev/a", "two", "2");
     (void)fixture_image(&fixture, "dev/b", "two", "2");

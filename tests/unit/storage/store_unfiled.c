@@ -41,7 +41,7 @@ static void form_with(struct catalog_fixture *fixture, unsigned level, unsigned 
 
 static void form(struct catalog_fixture *fixture, unsigned n)
 {
-    form_with(fixture, LEVEL_GUARANTEES, n, 0);
+    form_with(fixture, LEVEL_7, n, 0);
 }
 
 static void leave(struct catalog_fixture *fixture, uint64_t member)
@@ -228,7 +228,7 @@ static void test_unfiled__needs_its_level(void **state)
     struct manifest_put put = manifest();
 
     (void)state;
-    form_with(&fixture, LEVEL_OPERATIONS, 3, 0);
+    form_with(&fixture, LEVEL_6, 3, 0);
     assert_int_equal(push(&fixture), ERROR_INVALID);
     assert_int_equal(fixture_put(&fixture, &put), ERROR_INVALID);
     assert_nothing(&fixture);
@@ -394,7 +394,7 @@ static void test_unfiled__a_witness_files_only_in_place_of_another(void **state)
     struct catalog_fixture fixture;
 
     (void)state;
-    form_with(&fixture, LEVEL_GUARANTEES, 3, 1);
+    form_with(&fixture, LEVEL_7, 3, 1);
     assert_int_equal(push(&fixture), OK);
     assert_due(&fixture, 0, "xx-");
     assert_due(&fixture, 1, "xxx");

@@ -101,8 +101,7 @@ static bool is_repeated(const struct undo *undo, const struct buffer *ends, size
 static const char *removal_kind(struct catalog_txn *txn, enum table table,
                                 enum command_kind command)
 {
-    return table == TABLE_TAG_ENDS && command == COMMAND_TAG_EXPIRE &&
-                   catalog_level(txn) >= LEVEL_GUARANTEES
+    return table == TABLE_TAG_ENDS && command == COMMAND_TAG_EXPIRE && catalog_level(txn) >= LEVEL_7
                ? "tag-end.removed"
                : audited_tables[table].removed;
 }
@@ -202,7 +201,7 @@ void audit_changes_since(const struct command_context *context, enum command_kin
             buffer_append(&ends, bytes_of(&end, sizeof end));
         }
     }
-    if (ends.size > 0 && catalog_level(context->txn) >= LEVEL_CLIENTS) {
+    if (ends.size > 0 && catalog_level(context->txn) >= LEVEL_3) {
         if (kind == COMMAND_COLLECT) {
             record_collected(context, undo, &ends);
         }
