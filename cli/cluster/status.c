@@ -235,7 +235,7 @@ static void print_zone_verdict(const json_t *verdict)
 
 static bool is_bad(const struct findings *found)
 {
-    const struct finding *worst = findings_worst(found);
+    const struct doctor_finding *worst = findings_worst(found);
 
     return worst != NULL && worst->level == FINDING_BAD;
 }

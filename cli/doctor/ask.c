@@ -14,7 +14,7 @@
 
 void findings_unanswered(const char *path, const struct cli_reply *reply, struct findings *out)
 {
-    const struct finding *worst = findings_worst(out);
+    const struct doctor_finding *worst = findings_worst(out);
 
     /* 404: a node of an earlier version. 503: what is bad already explains it. */
     if (reply->status == 401 || reply->status == 403 || reply->status == 404 ||

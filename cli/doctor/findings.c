@@ -23,14 +23,14 @@ static void make_room(struct findings *findings)
 void findings_add(struct findings *findings, enum finding_level level, const char *about,
                   const char *format, ...)
 {
-    struct finding *finding;
+    struct doctor_finding *finding;
     va_list args;
 
     if (findings->n == FINDINGS_MAX) {
         make_room(findings);
     }
     finding = &findings->list[findings->n++];
-    *finding = (struct finding){.level = level, .about = about};
+    *finding = (struct doctor_finding){.level = level, .about = about};
     va_start(args, format);
     vsnprintf(finding->what, sizeof finding->what, format, args);
     va_end(args);
@@ -41,7 +41,7 @@ void findings_fix(struct findings *findings, const char *format, ...)
     va_list args;
 
     if (findings->n > 0) {
-        struct finding *finding = &findings->list[findings->n - 1];
+        struct doctor_finding *finding = &findings->list[findings->n - 1];
 
         va_start(args, format);
         vsnprintf(finding->fix, sizeof finding->fix, format, args);
@@ -71,12 +71,12 @@ void findings_mark_note(struct findings *findings)
     }
 }
 
-const struct finding *findings_worst(const struct findings *findings)
+const struct doctor_finding *findings_worst(const struct findings *findings)
 {
-    const struct finding *worst = NULL;
+    const struct doctor_finding *worst = NULL;
 
     for (size_t i = 0; i < findings->n; i++) {
-        const struct finding *finding = &findings->list[i];
+        const struct doctor_finding *finding = &findings->list[i];
 
         if (finding->level != FINDING_GOOD && (worst == NULL || finding->level > worst->level)) {
             worst = finding;
@@ -97,14 +97,14 @@ size_t findings_count(const struct findings *findings)
 
 /* Returns the first of the worst among either the denied checks or the problems that were found, or
  * NULL. *n is their number. */
-static const struct finding *worst_among(const struct findings *findings, bool are_denied,
-                                         size_t *n)
+static const struct doctor_finding *worst_among(const struct findings *findings, bool are_denied,
+                                                size_t *n)
 {
-    const struct finding *worst = NULL;
+    const struct doctor_finding *worst = NULL;
 
     *n = 0;
     for (size_t i = 0; i < findings->n; i++) {
-        const struct finding *finding = &findings->list[i];
+        const struct doctor_finding *finding = &findings->list[i];
 
         if (finding->is_denied == are_denied && (are_denied || finding->level != FINDING_GOOD)) {
             worst = worst == NULL || finding->level > worst->level ? finding : worst;
@@ -117,7 +117,7 @@ static const struct finding *worst_among(const struct findings *findings, bool a
 void findings_print_sentence(const struct findings *findings, const char *good)
 {
     size_t n;
-    const struct finding *worst = worst_among(findings, false, &n);
+    const struct doctor_finding *worst = worst_among(findings, false, &n);
     char rest[40] = "";
 
     if (worst == NULL) {
@@ -143,7 +143,7 @@ void findings_print(const struct findings *findings)
         [FINDING_GOOD] = "ok", [FINDING_SOON] = "warning", [FINDING_BAD] = "ERROR"};
 
     for (size_t i = 0; i < findings->n; i++) {
-        const struct finding *finding = &findings->list[i];
+        const struct doctor_finding *finding = &findings->list[i];
         const char *label = finding->is_skipped ? "skipped"
                             : finding->is_note  ? "note"
                                                 : levels[finding->level];
@@ -163,7 +163,7 @@ json_t *findings_json(const struct findings *findings)
     size_t n_denied;
 
     for (size_t i = 0; i < findings->n; i++) {
-        const struct finding *finding = &findings->list[i];
+        const struct doctor_finding *finding = &findings->list[i];
         json_t *what = json_string(finding->what), *fix = json_string(finding->fix);
 
         /* The value is null if a name from elsewhere is not UTF-8 or was cut. */

@@ -16,7 +16,7 @@ enum finding_level {
     FINDING_BAD,
 };
 
-struct finding {
+struct doctor_finding {
     enum finding_level level;
     bool is_skipped;   /* Nothing was checked, so it is not shown with its level. */
     bool is_denied;    /* It was skipped because the caller lacks a login or a permission. */
@@ -28,7 +28,7 @@ struct finding {
 
 struct findings {
     size_t n; /* If the list is full, good findings are dropped first. */
-    struct finding list[FINDINGS_MAX];
+    struct doctor_finding list[FINDINGS_MAX];
 };
 
 void findings_add(struct findings *findings, enum finding_level level, const char *about,
@@ -44,7 +44,7 @@ void findings_mark_denied(struct findings *findings);
 /* Mark the latest finding, which is a good one, as a note. */
 void findings_mark_note(struct findings *findings);
 /* The first of the worst findings; NULL: all are good. */
-const struct finding *findings_worst(const struct findings *findings);
+const struct doctor_finding *findings_worst(const struct findings *findings);
 /* The number of findings that are not good. */
 size_t findings_count(const struct findings *findings);
 

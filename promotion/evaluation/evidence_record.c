@@ -172,7 +172,7 @@ unsigned evidence_record_level(void)
 struct recording {
     struct bytes pipeline;
     struct finding_place place;
-    struct finding finding;
+    struct evidence_finding finding;
     struct bytes former; /* A packed array of facts; empty: none. */
     bool is_coherent;    /* All facts match the command's subject, evidence and verifier. */
 };

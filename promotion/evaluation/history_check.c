@@ -26,7 +26,7 @@ static const struct {
     [PRECEDENT_WITHDRAWN] = {"WAS_WITHDRAWN", "was rolled back or withdrawn"},
 };
 
-struct finding {
+struct history_finding {
     struct bytes repository;
     struct precedent precedent;
 };
@@ -63,7 +63,7 @@ static void write_decision(struct catalog_txn *txn, const char *id, struct buffe
     promotion_destroy(&earlier);
 }
 
-static void write_finding(struct catalog_txn *txn, const struct finding *finding,
+static void write_finding(struct catalog_txn *txn, const struct history_finding *finding,
                           struct buffer *out)
 {
     const struct precedent *precedent = &finding->precedent;
@@ -104,7 +104,7 @@ static void write_finding(struct catalog_txn *txn, const struct finding *finding
 
 /* Only the text is kept when a promotion ends, so that of a refusal has the remedy too. */
 static void write_outcome(struct catalog_txn *txn, const struct stage *stage,
-                          const struct finding *findings, size_t n, enum gate_result result,
+                          const struct history_finding *findings, size_t n, enum gate_result result,
                           struct gate_outcome *out)
 {
     const char *remedy = findings[0].precedent.kind == PRECEDENT_LOWERS_TAG
@@ -147,8 +147,8 @@ static unsigned weight_of(const struct precedent *precedent)
 }
 
 /* Inserts the finding among the NAMED_MAX weightiest of n earlier ones, after its equals. */
-static void keep_finding(struct finding findings[NAMED_MAX + 1], size_t n,
-                         const struct finding *finding)
+static void keep_finding(struct history_finding findings[NAMED_MAX + 1], size_t n,
+                         const struct history_finding *finding)
 {
     size_t at = n < NAMED_MAX ? n : NAMED_MAX;
 
@@ -172,14 +172,14 @@ static bool applies(struct catalog_txn *txn, const struct stage *stage,
 bool history_check(struct catalog_txn *txn, const struct stage *stage,
                    const struct promotion *promotion, struct gate_outcome *out)
 {
-    struct finding findings[NAMED_MAX + 1];
+    struct history_finding findings[NAMED_MAX + 1];
     size_t n = 0;
 
     if (!applies(txn, stage, promotion)) {
         return false;
     }
     for (size_t i = 0; i < promotion->n_items; i++) {
-        struct finding finding = {.repository = promotion->items[i].target};
+        struct history_finding finding = {.repository = promotion->items[i].target};
 
         precedent_find(txn, stage, &promotion->items[i], &finding.precedent);
         if (finding.precedent.kind != PRECEDENT_NONE) {
@@ -198,7 +198,7 @@ bool history_check_foresee(struct catalog_txn *txn, const struct stage *stage,
                            const struct promotion_item *item, struct gate_outcome *out,
                            bool *is_ruled_out)
 {
-    struct finding finding = {.repository = item->target};
+    struct history_finding finding = {.repository = item->target};
 
     if (catalog_level(txn) < LEVEL_10) {
         return false;

@@ -523,7 +523,7 @@ static void add_former_results(const struct withdrawn_search *search)
 {
     struct evidence_case *one = search->one;
     struct signed_result result;
-    struct finding finding;
+    struct evidence_finding finding;
 
     SIGNED_RESULT_FOR_EACH (result, one->input->txn, one->subject) {
         if (!search->is_wanted(one, &result.fact) || !former_result_counts(one, &result)) {
@@ -544,7 +544,7 @@ void evidence_keep_newest(struct evidence_case *one, evidence_choice is_wanted,
 {
     struct findings *findings = &one->findings;
     struct withdrawn_search search = {one, is_wanted, source_of, NULL};
-    struct finding finding;
+    struct evidence_finding finding;
     struct dated *dated;
 
     evidence_keep(one, is_wanted);
@@ -606,7 +606,7 @@ bool evidence_drop_revoked(struct evidence_case *one, evidence_source_of source_
     size_t n_before = one->findings.n_facts;
     struct dated *dated = date(one, source_of, one->findings.facts, n_before);
     struct evidence_fact fact;
-    struct finding finding;
+    struct evidence_finding finding;
     struct unpacker in;
 
     FINDING_FOR_EACH (finding, one->input->txn, one->subject, &one->input->stage->trust,

@@ -46,7 +46,7 @@ bool former_result_counts(const struct evidence_case *one, const struct signed_r
 }
 
 bool former_result_is_verified(const struct evidence_case *one, const struct evidence_fact *fact,
-                               struct finding *out)
+                               struct evidence_finding *out)
 {
     const struct gate_input *input = one->input;
     struct finding_place place = {*one->subject, input->stage->trust, fact->evidence};

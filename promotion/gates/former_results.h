@@ -9,7 +9,7 @@
 
 struct evidence_case;
 struct evidence_fact;
-struct finding;
+struct evidence_finding;
 struct signed_result;
 
 /* True if the case's pipeline verified the result, or took its evidence over from a pipeline that
@@ -18,7 +18,7 @@ bool former_result_counts(const struct evidence_case *one, const struct signed_r
 /* True if a finding under the present keys has the same statement by the same key. The finding is
  * borrowed from the transaction. */
 bool former_result_is_verified(const struct evidence_case *one, const struct evidence_fact *fact,
-                               struct finding *out);
+                               struct evidence_finding *out);
 /* The time of day since which the pipeline has no key or identity with the id of the fact's signer.
  * A revoked one counts as removed. 0: it still has one. */
 uint64_t former_signer_removed_ms(const struct evidence_case *one,

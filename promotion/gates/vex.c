@@ -183,7 +183,7 @@ static void list_load(const struct evidence_case *one, const json_t *signers,
                                 .findings = findings,
                                 .out = out,
                                 .documents = json_array()};
-    struct finding finding;
+    struct evidence_finding finding;
     const json_t *document;
     size_t i;
 

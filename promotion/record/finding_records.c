@@ -64,7 +64,7 @@ static void age_key(uint64_t time_ms, struct bytes record, struct table_key *key
     table_key_add(key, record);
 }
 
-static void read_record(struct bytes value, struct finding *out)
+static void read_record(struct bytes value, struct evidence_finding *out)
 {
     struct unpacker in;
     bool has_mark;
@@ -84,14 +84,15 @@ uint64_t finding_newest_verifier(struct catalog_txn *txn)
     return number_get(txn, TABLE_EVIDENCE, verifier_key);
 }
 
-static bool is_over(struct catalog_txn *txn, const struct finding *finding, uint64_t now_ms)
+static bool is_over(struct catalog_txn *txn, const struct evidence_finding *finding,
+                    uint64_t now_ms)
 {
     return stamp_age(txn, finding->time_ms, now_ms) >= FINDING_KEPT_MS ||
            finding->verifier_revision < finding_newest_verifier(txn);
 }
 
 enum error finding_find(struct catalog_txn *txn, const struct finding_place *place, uint64_t now_ms,
-                        struct finding *out)
+                        struct evidence_finding *out)
 {
     struct table_key key;
     struct bytes value;
@@ -102,7 +103,7 @@ enum error finding_find(struct catalog_txn *txn, const struct finding_place *pla
     if (error != OK) {
         return error;
     }
-    *out = (struct finding){.evidence = place->evidence};
+    *out = (struct evidence_finding){.evidence = place->evidence};
     read_record(value, out);
     return is_over(txn, out, now_ms) ? ERROR_NOT_FOUND : OK;
 }
@@ -116,7 +117,7 @@ struct table_cursor finding_cursor(struct catalog_txn *txn, const struct digest 
     return table_cursor_under(txn, TABLE_EVIDENCE, table_key_view(&prefix));
 }
 
-bool finding_next(struct table_cursor *cursor, uint64_t now_ms, struct finding *out)
+bool finding_next(struct table_cursor *cursor, uint64_t now_ms, struct evidence_finding *out)
 {
     while (table_cursor_next(cursor)) {
         key_last_digest(cursor->key, cursor->prefix_size, &out->evidence);
@@ -147,7 +148,7 @@ void finding_visit(struct catalog_txn *txn, const struct digest *subject, uint64
 {
     struct table_key prefix = key_of_digest(subject);
     struct finding_place place;
-    struct finding finding;
+    struct evidence_finding finding;
 
     ROW_FOR_EACH (row, table_cursor_under(txn, TABLE_EVIDENCE, table_key_view(&prefix))) {
         struct bytes key = row.key;
@@ -182,7 +183,7 @@ static enum error make_room(struct catalog_txn *txn, const struct finding_place 
 {
     struct table_key other;
     size_t n = 0;
-    struct finding before;
+    struct evidence_finding before;
     struct bytes value;
     enum error error;
 
@@ -224,7 +225,7 @@ static void forget_old(const struct command_context *context)
 }
 
 /* Note when each statement was first pushed. */
-static void date_statements(struct catalog_txn *txn, const struct finding *finding)
+static void date_statements(struct catalog_txn *txn, const struct evidence_finding *finding)
 {
     struct evidence_fact fact;
     struct unpacker facts;
@@ -247,8 +248,8 @@ static void date_statements(struct catalog_txn *txn, const struct finding *findi
     }
 }
 
-static void save_record(const struct command_context *context, const struct finding *finding,
-                        struct bytes key)
+static void save_record(const struct command_context *context,
+                        const struct evidence_finding *finding, struct bytes key)
 {
     bool is_scoped = catalog_level(context->txn) >= LEVEL_9;
     struct table_key age;
@@ -275,7 +276,7 @@ static void save_record(const struct command_context *context, const struct find
 }
 
 enum error finding_save(const struct command_context *context, const struct finding_place *place,
-                        const struct finding *finding, struct reason *why)
+                        const struct evidence_finding *finding, struct reason *why)
 {
     struct table_key key;
     enum error error;

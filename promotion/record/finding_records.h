@@ -14,7 +14,7 @@ struct finding_place {
     struct digest subject, trust, evidence;
 };
 
-struct finding {
+struct evidence_finding {
     struct digest evidence;
     uint64_t time_ms, verifier_revision;
     struct bytes facts, refusals; /* Packed arrays. */
@@ -26,7 +26,7 @@ struct finding {
 /* ERROR_NOT_FOUND: it was not verified with these keys, or too long ago, or by an older verifier
  * than another member has since used. Borrowed from the transaction. */
 enum error finding_find(struct catalog_txn *txn, const struct finding_place *place, uint64_t now_ms,
-                        struct finding *out) MUST_USE;
+                        struct evidence_finding *out) MUST_USE;
 
 /* The valid records about the subject under these keys, even if their evidence is no longer
  * attached. Borrowed from the transaction. */
@@ -34,7 +34,7 @@ enum error finding_find(struct catalog_txn *txn, const struct finding_place *pla
     RECORD_FOR_EACH_WHERE (finding, finding_cursor(txn, subject, trust), finding_next, now_ms)
 struct table_cursor finding_cursor(struct catalog_txn *txn, const struct digest *subject,
                                    const struct digest *trust);
-bool finding_next(struct table_cursor *cursor, uint64_t now_ms, struct finding *out);
+bool finding_next(struct table_cursor *cursor, uint64_t now_ms, struct evidence_finding *out);
 
 /* Visit the facts of all valid records about the subject, under any keys. */
 typedef void (*finding_record_visit)(void *data, const struct finding_place *place,
@@ -57,6 +57,6 @@ uint64_t finding_newest_verifier(struct catalog_txn *txn);
 /* In apply: store a finding, replacing an earlier one, and delete some that are too old.
  * ERROR_TOO_LARGE: there are too many about the subject. */
 enum error finding_save(const struct command_context *context, const struct finding_place *place,
-                        const struct finding *finding, struct reason *why) MUST_USE;
+                        const struct evidence_finding *finding, struct reason *why) MUST_USE;
 
 #endif

@@ -152,7 +152,7 @@ static void add_refusal(struct findings *out, const struct digest *evidence, str
 }
 
 /* Facts are checked each time against the current state and time. */
-static void add_finding(struct findings *out, const struct finding *finding,
+static void add_finding(struct findings *out, const struct evidence_finding *finding,
                         const struct digest *subject, const struct digest *trust, uint64_t now_ms)
 {
     struct evidence_fact fact;
@@ -204,7 +204,7 @@ static void add_finding(struct findings *out, const struct finding *finding,
 }
 
 /* A failed summary that was stored as a refusal has no verifier and no time: verify it again. */
-static bool is_outdated(struct catalog_txn *txn, const struct finding *finding)
+static bool is_outdated(struct catalog_txn *txn, const struct evidence_finding *finding)
 {
     struct unpacker in;
 
@@ -233,7 +233,7 @@ bool findings_count_evidence(struct catalog_txn *txn, const struct findings *fin
 }
 
 bool finding_counts(struct catalog_txn *txn, const struct findings *findings,
-                    const struct digest *subject, const struct finding *finding)
+                    const struct digest *subject, const struct evidence_finding *finding)
 {
     return !finding->is_scoped ||
            findings_count_evidence(txn, findings, subject, &finding->evidence);
@@ -244,7 +244,7 @@ static void add_unverified_kept(struct catalog_txn *txn, struct finding_place pl
                                 uint64_t now_ms, struct findings *out)
 {
     struct kept_evidence kept;
-    struct finding finding;
+    struct evidence_finding finding;
 
     KEPT_EVIDENCE_FOR_EACH (kept, txn, &place.subject) {
         place.evidence = kept.evidence;
@@ -260,7 +260,7 @@ void findings_load(struct catalog_txn *txn, struct bytes repository, const struc
                    const struct manifest_record *index, const struct digest *trust, uint64_t now_ms,
                    struct findings *out)
 {
-    struct finding finding;
+    struct evidence_finding finding;
     size_t i;
 
     *out = (struct findings){.repository = repository,
@@ -315,7 +315,7 @@ void findings_await_others(struct catalog_txn *txn, const struct digest *subject
                            const struct digest *trust, uint64_t now_ms, struct findings *findings)
 {
     struct findings there = {.attached = NULL};
-    struct finding finding;
+    struct evidence_finding finding;
     struct bytes other;
 
     if (catalog_level(txn) < LEVEL_9) {

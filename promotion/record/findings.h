@@ -17,7 +17,7 @@
 
 struct catalog_txn;
 struct evidence_fact;
-struct finding;
+struct evidence_finding;
 struct manifest_record;
 
 #define FINDING_KEPT_MS      ((uint64_t)30 * 24 * 3600 * 1000)
@@ -83,6 +83,6 @@ bool findings_count_evidence(struct catalog_txn *txn, const struct findings *fin
                              const struct digest *subject, const struct digest *evidence);
 /* The same for the evidence of a finding. A finding from below LEVEL_9 always counts. */
 bool finding_counts(struct catalog_txn *txn, const struct findings *findings,
-                    const struct digest *subject, const struct finding *finding);
+                    const struct digest *subject, const struct evidence_finding *finding);
 
 #endif

@@ -28,7 +28,7 @@ bool subcharts_find(struct catalog_txn *txn, const struct image_manifest *chart,
 {
     const struct finding_place place = {*chart->digest, subcharts_trust(), *chart->digest};
     struct evidence_fact fact;
-    struct finding finding;
+    struct evidence_finding finding;
     struct unpacker in;
 
     if (chart->layers == 0) {

@@ -236,7 +236,7 @@ static json_t *job_json(const struct scheduler_view *view, const struct scan_job
 }
 
 /* What one look at the queue has found. */
-struct finding {
+struct queue_finding {
     json_t *jobs;
     bool is_final;  /* There is no point in waiting. */
     bool is_unsure; /* There may be jobs that the queue has not found yet. */
@@ -245,7 +245,7 @@ struct finding {
 };
 
 static void take_jobs(const struct scheduler_view *view, struct scan_worker *worker,
-                      struct finding *out)
+                      struct queue_finding *out)
 {
     struct scan_job jobs[SCAN_BATCH_MAX];
     size_t n = scan_scheduler_take(view, worker, jobs, &out->is_unsure);
@@ -261,7 +261,7 @@ static void take_jobs(const struct scheduler_view *view, struct scan_worker *wor
     }
 }
 
-static void find_jobs(struct api_call *call, struct scan_visit *visit, struct finding *out)
+static void find_jobs(struct api_call *call, struct scan_visit *visit, struct queue_finding *out)
 {
     struct question *question = call->state;
     struct scan_greeting greeting = question->greeting;
@@ -308,7 +308,7 @@ static unsigned look(struct exchange *exchange, bool is_over)
     struct api_call *call = api_call_of(exchange);
     const struct question *question = call->state;
     uint64_t waited_ms = clock_monotonic_ms() - question->began_ms;
-    struct finding found = {.error = OK};
+    struct queue_finding found = {.error = OK};
     struct scan_visit visit;
 
     if (is_over && !question->is_leaving) {

@@ -45,7 +45,7 @@ static struct capacity measure(const struct layout *layout, unsigned copies)
 }
 
 /* The only finding for a cluster with three copies, or NULL. It is valid until the next call. */
-static const struct finding *advise(const struct layout *layout)
+static const struct doctor_finding *advise(const struct layout *layout)
 {
     static struct findings found;
     const struct capacity capacity = measure(layout, 3);
@@ -107,7 +107,7 @@ static void test_doctor__it_suggests_weights_only_if_they_help(void **state)
 {
     struct layout mixed = {"aabbcc", "111111", {GIB(1), GIB(4), GIB(1), GIB(4), GIB(1), GIB(4)}};
     const struct layout lone = {"aabbc", "11111", {GIB(1), GIB(1), GIB(1), GIB(1), GIB(1)}};
-    const struct finding *finding = advise(&mixed);
+    const struct doctor_finding *finding = advise(&mixed);
 
     (void)state;
     assert_non_null(finding);

@@ -34,7 +34,7 @@ static struct findings *find(const char *text, void (*look)(const json_t *, stru
 static void check_worst(const char *text, const char *what)
 {
     struct findings *found = find(text, cluster_find);
-    const struct finding *worst = findings_worst(found);
+    const struct doctor_finding *worst = findings_worst(found);
 
     if (what == NULL) {
         assert_null(worst);
