@@ -459,7 +459,8 @@ static enum error write_snapshot(const struct surviving_state_founder *founder,
     return durable_sync_directory(directory, why);
 }
 
-enum error surviving_state_found(const struct surviving_state_founder *founder, struct reason *why)
+enum error surviving_state_bootstrap(const struct surviving_state_founder *founder,
+                                     struct reason *why)
 {
     struct snapshot_about about = {.term = founder->term};
     struct log_beginning beginning = {

@@ -62,7 +62,7 @@ struct surviving_state_founder {
 
 /* Make the log of a new cluster: a snapshot of the machine, with this member as the one voter.
  * ERROR_FULL, ERROR_IO. */
-enum error surviving_state_found(const struct surviving_state_founder *founder,
-                                 struct reason *why) MUST_USE;
+enum error surviving_state_bootstrap(const struct surviving_state_founder *founder,
+                                     struct reason *why) MUST_USE;
 
 #endif

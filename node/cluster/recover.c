@@ -459,7 +459,7 @@ static enum error begin_log(const struct recover *recover, struct reason *why)
         .term = recover->surviving.last_term + 1,
         .segment_size = recover->surviving.segment_size};
 
-    return surviving_state_found(&founder, why);
+    return surviving_state_bootstrap(&founder, why);
 }
 
 static enum error make_all(struct recover *recover, struct reason *why)

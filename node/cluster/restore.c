@@ -289,7 +289,7 @@ static enum error write_log(const struct cluster_restore *restore, struct reason
                                                     .machine = catalog_machine(restore->catalog),
                                                     .term = restore->term};
 
-    return surviving_state_found(&founder, why);
+    return surviving_state_bootstrap(&founder, why);
 }
 
 static void close_stores(struct cluster_restore *restore)

@@ -303,7 +303,7 @@ static void found_anew(struct host *host)
     founder.address = address;
     founder.machine = catalog_machine(host->catalog);
     tls_identity_recover(host);
-    if (surviving_state_found(&founder, &why) != OK) {
+    if (surviving_state_bootstrap(&founder, &why) != OK) {
         fail_stop("h%u cannot begin a new cluster: %s", host->number, why.text);
     }
 }

@@ -231,7 +231,7 @@ static void test_surviving_state__entries_that_a_snapshot_has_overtaken_are_left
     founder.directory = cluster_add(&cluster, 9, NULL)->directory;
     founder.address = node->address;
     founder.machine = machine_of(counter);
-    assert_int_equal(surviving_state_found(&founder, NULL), OK);
+    assert_int_equal(surviving_state_bootstrap(&founder, NULL), OK);
     snprintf(directory, sizeof directory, "%s/snapshots", founder.directory);
     snapshot_path(directory, "snapshot", 50, 99, from);
     path_of(node, "snapshots", directory);
@@ -388,7 +388,7 @@ static void test_surviving_state__a_new_log_begins_with_them(void **state)
     founder.address = new->address;
     founder.machine = machine_of(counter);
     founder.term = surviving.last_term + 1;
-    assert_int_equal(surviving_state_found(&founder, NULL), OK);
+    assert_int_equal(surviving_state_bootstrap(&founder, NULL), OK);
 
     for (int i = 0; i < 2; i++) {
         member_start(new, false, false);

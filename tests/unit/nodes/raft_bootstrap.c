@@ -61,7 +61,7 @@ static enum error found(struct fixture *f, enum error machine_error)
                                                                 .snapshot_open = snapshot_open,
                                                                 .snapshot_write = snapshot_write,
                                                                 .snapshot_close = snapshot_close}};
-    enum error error = surviving_state_found(&founder, &f->why);
+    enum error error = surviving_state_bootstrap(&founder, &f->why);
 
     assert_int_equal(data.n_open, 0);
     return error;
@@ -105,7 +105,7 @@ static void check_snapshot(const struct fixture *f)
     assert_non_null(strstr(f->snapshot->configuration.servers[0].address, "@10.0.0.9:5100"));
 }
 
-static void test_found__opens_as_a_log_behind_its_snapshot(void **state)
+static void test_bootstrap__opens_as_a_log_behind_its_snapshot(void **state)
 {
     struct fixture f;
 
@@ -128,7 +128,7 @@ static void test_found__opens_as_a_log_behind_its_snapshot(void **state)
     storage_fixture_end(&f);
 }
 
-static void test_found__fails_with_the_machine(void **state)
+static void test_bootstrap__fails_with_the_machine(void **state)
 {
     struct fixture f;
 
@@ -144,8 +144,8 @@ static void test_found__fails_with_the_machine(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_found__opens_as_a_log_behind_its_snapshot),
-        cmocka_unit_test(test_found__fails_with_the_machine),
+        cmocka_unit_test(test_bootstrap__opens_as_a_log_behind_its_snapshot),
+        cmocka_unit_test(test_bootstrap__fails_with_the_machine),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
