@@ -149,7 +149,7 @@ static enum error check_is_usable(const struct config *trial, struct tls_context
                     "the registry's certificate, not that of its CA",
                     trial->tls_certificate);
     }
-    if (!client_tls_is_late(trial, context, why)) {
+    if (!client_tls_has_validity_problem(trial, context, why)) {
         return OK;
     }
     tls_context_period(context, &period);

@@ -106,7 +106,7 @@ static enum error check_other_files(const struct config *config, struct reason *
 
     service_user_enter(service_user_of_start(config));
     error = client_tls_open(config, &tls, why);
-    if (error == OK && client_tls_is_late(config, tls, why)) {
+    if (error == OK && client_tls_has_validity_problem(config, tls, why)) {
         print_warning(NULL, why->text);
     }
     tls_context_release(tls);

@@ -23,8 +23,8 @@ static bool is_good(struct tls_context *context)
     return tls_period_has_begun(&period, now_ms) && !tls_period_has_ended(&period, now_ms);
 }
 
-bool client_tls_is_late(const struct config *config, struct tls_context *context,
-                        struct reason *why)
+bool client_tls_has_validity_problem(const struct config *config, struct tls_context *context,
+                                     struct reason *why)
 {
     const char *path = config->tls_certificate;
     uint64_t now_ms = tls_clock_ms();
@@ -81,7 +81,7 @@ static enum error open_pair(const struct config *config, const struct client_tls
     if (error != OK) {
         reason_prefix(why, "tls.certificate %s with tls.key %s", config->tls_certificate,
                       config->tls_key);
-    } else if (is_worse(*out, present) && client_tls_is_late(config, *out, why)) {
+    } else if (is_worse(*out, present) && client_tls_has_validity_problem(config, *out, why)) {
         tls_context_release(*out);
         *out = NULL;
         error = ERROR_DENIED;

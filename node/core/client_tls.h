@@ -19,8 +19,8 @@ enum error client_tls_open(const struct config *config, struct tls_context **out
 
 /* Is it expired, not valid yet, or about to expire? why has the problem and the solution. context
  * NULL: there is no certificate. */
-bool client_tls_is_late(const struct config *config, struct tls_context *context,
-                        struct reason *why);
+bool client_tls_has_validity_problem(const struct config *config, struct tls_context *context,
+                                     struct reason *why);
 
 /* What a node remembers of the two files: digests of their content, which tell a change however it
  * was made. Times and inodes do not, with links that move and copies that keep their dates. */

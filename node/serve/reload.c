@@ -137,7 +137,7 @@ static void use_certificate(struct reload *reload, const char *cause)
         tls_context_renew(node->client_tls, reload->certificate);
         LOG_INFO("%s: new client connections now use the certificate in %s", cause,
                  reload->running->tls_certificate);
-        if (client_tls_is_late(reload->running, node->client_tls, &late)) {
+        if (client_tls_has_validity_problem(reload->running, node->client_tls, &late)) {
             LOG_WARN("%s", late.text);
         }
     } else if (refusal[0] != '\0' && strcmp(refusal, reload->refusal.text) != 0) {

@@ -428,7 +428,7 @@ static void timer_cb(uv_timer_t *timer)
         tell(renewal, &log);
     }
     if (now_ms >= renewal->warn_after_ms &&
-        client_tls_is_late(node->config, node->client_tls, &why)) {
+        client_tls_has_validity_problem(node->config, node->client_tls, &why)) {
         renewal->warn_after_ms = now_ms + WARN_MS;
         LOG_WARN("%s", why.text);
     }
@@ -439,7 +439,7 @@ void renewal_start(struct renewal *renewal, struct node *node)
     struct reason why;
 
     renewal->node = node;
-    if (client_tls_is_late(node->config, node->client_tls, &why)) {
+    if (client_tls_has_validity_problem(node->config, node->client_tls, &why)) {
         /* The node has just logged it. */
         renewal->warn_after_ms = clock_monotonic_ms() + WARN_MS;
     }

@@ -105,7 +105,7 @@ static enum error open_tls(struct node *node, struct reason *why)
         node->self.is_tls = node->client_tls != NULL;
         node->self.client_tls = node->client_tls;
     }
-    if (error == OK && client_tls_is_late(node->config, node->client_tls, &late)) {
+    if (error == OK && client_tls_has_validity_problem(node->config, node->client_tls, &late)) {
         LOG_WARN("%s", late.text);
     }
     return error;

@@ -175,8 +175,8 @@ void ordered_take(struct node *node)
     (void)node;
 }
 
-bool client_tls_is_late(const struct config *config, struct tls_context *context,
-                        struct reason *why)
+bool client_tls_has_validity_problem(const struct config *config, struct tls_context *context,
+                                     struct reason *why)
 {
     (void)config, (void)context, (void)why;
     return false;
