@@ -269,7 +269,7 @@ static enum error take_entries(struct reading *reading, const struct log_loaded 
 /* The log does not continue from the last entry taken if it has another one at that index. If that
  * was a snapshot, the log is older than the snapshot, and its end was never committed. If it was an
  * entry before damage, it had been truncated, so later entries cannot follow it. */
-static bool leads_on(const struct snapshot_name *last, const struct log_loaded *loaded)
+static bool log_continues(const struct snapshot_name *last, const struct log_loaded *loaded)
 {
     uint64_t index = last->index;
 
@@ -320,7 +320,7 @@ static enum error take_log(struct reading *reading, struct reason *why)
 
         from = next;
         error = log_salvage(reading->log_directory, options->cluster, options->id, from, &log, why);
-        if (error == OK && leads_on(&last, &log.loaded)) {
+        if (error == OK && log_continues(&last, &log.loaded)) {
             error = take_entries(reading, &log.loaded, &damage);
             note_seen(reading, log.last_seen);
             last = reading->end;

@@ -21,7 +21,7 @@ static struct {
 } given;
 
 /* End the key at its registry, or say that it stays valid. */
-static void end_key(const char *host, const struct own_key *key)
+static void revoke_key(const char *host, const struct own_key *key)
 {
     const struct cli_client client = {.server = key->server,
                                       .user = key->user,
@@ -54,7 +54,7 @@ int login_end(const char *host)
     if (!own_key_find(host, &key)) {
         return CLI_OK;
     }
-    end_key(host, &key);
+    revoke_key(host, &key);
     own_key_release(&key);
     return own_key_remove(host);
 }
@@ -99,7 +99,7 @@ static int log_out(const char *typed, const char *host, bool *had_key)
         *had_key = false;
     } else {
         if (*had_key) {
-            end_key(host, &key);
+            revoke_key(host, &key);
         }
         code = own_key_remove(host);
         if (code == CLI_OK && (!own_key_is_kept_by_jobs(host) || docker_has_key(host, &key))) {

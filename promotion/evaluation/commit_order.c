@@ -217,11 +217,11 @@ static bool find_predecessor(const struct order *order, const struct promotion *
 
 /* --- the order -------------------------------------------------------------------------------- */
 
-/* The rule can go in a circle: 1.1.2 goes before 1.1.1, which goes before an earlier variant, which
- * goes before the still earlier 1.1.2. Each member of a circle finds the same circle, and the one
+/* The rule can go in a cycle: 1.1.2 goes before 1.1.1, which goes before an earlier variant, which
+ * goes before the still earlier 1.1.2. Each member of a cycle finds the same cycle, and the one
  * with the highest id goes first. The last id of the chain is the one that may repeat. Returns the
- * place of that member, or n if there is no circle. */
-static size_t break_circle(char chain[][PROMOTION_ID_SIZE + 1], size_t n)
+ * place of that member, or n if there is no cycle. */
+static size_t break_cycle(char chain[][PROMOTION_ID_SIZE + 1], size_t n)
 {
     size_t start = 0, first = n - 1;
 
@@ -256,7 +256,7 @@ bool commit_order_find_first(struct catalog_txn *txn, const struct stage *stage,
             promotion_destroy(&last);
             last = next;
             snprintf(chain[n++], sizeof chain[0], BYTES_FMT, BYTES_ARG(last.id));
-            first = break_circle(chain, n);
+            first = break_cycle(chain, n);
         }
     }
     promotion_destroy(&last);

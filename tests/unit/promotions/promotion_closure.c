@@ -96,7 +96,7 @@ static void test_closure__finds_children_referrers_and_attachments(void **state)
 }
 
 /* Hash cycles cannot be made, but the fallback tag of an image may name anything: itself too. */
-static void test_closure__a_circle_of_attachments_ends(void **state)
+static void test_closure__a_cycle_of_attachments_ends(void **state)
 {
     struct catalog_fixture *fixture = *state;
     struct digest image = fixture_image(fixture, "dev/shop/web", "image", NULL);
@@ -517,7 +517,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         SHOP_TEST(test_closure__finds_children_referrers_and_attachments),
-        SHOP_TEST(test_closure__a_circle_of_attachments_ends),
+        SHOP_TEST(test_closure__a_cycle_of_attachments_ends),
         SHOP_TEST(test_closure__depth_is_bounded),
         SHOP_TEST(test_closure__a_manifest_in_a_blobs_clothes_is_followed),
         SHOP_TEST(test_closure__no_image_comes_along_as_evidence),
