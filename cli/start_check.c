@@ -4,8 +4,8 @@
 #include "base/memory.h"
 #include "base/tls/algorithms.h"
 #include "cli/service_user.h"
+#include "node/cluster/member_probe.h"
 #include "node/cluster/shared_secret.h"
-#include "node/cluster/standing.h"
 #include "node/core/config.h"
 #include "node/core/control/level_file.h"
 #include "node/serve/addresses.h"
@@ -91,7 +91,7 @@ static enum error check_member(const struct config *config, struct start_check *
 
     error = error != OK ? error : level_file_check(config->data_dir, why);
     if (error == OK && verdict->state == DATA_MEMBER) {
-        standing_ask_if_moved(verdict);
+        member_probe_if_moved(verdict);
     }
     if (error != OK) {
         return error;

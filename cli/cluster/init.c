@@ -18,7 +18,7 @@
 #include "node/cluster/data_verdict.h"
 #include "node/cluster/files.h"
 #include "node/cluster/label_json.h"
-#include "node/cluster/standing.h"
+#include "node/cluster/member_probe.h"
 #include "node/core/config.h"
 #include "node/core/own_address.h"
 #include "node/serve/addresses.h"
@@ -225,7 +225,7 @@ static enum error check_directory(struct relocation *relocation, struct reason *
 
     installed_verdict(&relocation->node, verdict);
     if (verdict->state == DATA_MEMBER) {
-        standing_ask_if_moved(verdict);
+        member_probe_if_moved(verdict);
     }
     if (verdict->state == DATA_MEMBER) {
         return relocation->is_move ? OK : check_is_alone(relocation, why);

@@ -11,7 +11,7 @@
 #include "node/cluster/data_path.h"
 #include "node/cluster/discovery.h"
 #include "node/cluster/join_token.h"
-#include "node/cluster/standing.h"
+#include "node/cluster/member_probe.h"
 
 #include <string.h>
 #include <sys/utsname.h>
@@ -65,7 +65,7 @@ static void ask_about_member(struct join_request *request)
     const struct data_verdict usable = resident->verdict;
     struct reason use;
 
-    resident->doubt = standing_ask(&resident->verdict, request->join.peers, request->join.n_peers,
+    resident->doubt = member_probe(&resident->verdict, request->join.peers, request->join.n_peers,
                                    &resident->is_working, &resident->doubt_why);
     if (request->is_dry_run) {
         resident->doubt = OK;

@@ -6,7 +6,7 @@
 /* Keeps uploads across a clean stop, so that no client has to repeat a push because of an upgrade:
  * the node waits for those that are active. It saves a list of the others (store/blobs/left.h), and
  * continues them at its next start. While it is away, the other nodes delay requests for them
- * (node/http/handler/away.h).
+ * (node/http/handler/restart_wait.h).
  *
  * Copies of other nodes' uploads are not kept: those nodes send the whole content again. */
 

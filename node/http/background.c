@@ -8,12 +8,12 @@
 #include "base/memory.h"
 #include "node/core/route.h"
 #include "node/core/worker.h"
+#include "node/http/before_handler.h"
 #include "node/http/exchange.h"
 #include "node/http/private.h"
 #include "node/http/record.h"
 #include "node/http/remote_name.h"
 #include "node/http/response.h"
-#include "node/http/settled.h"
 #include "store/catalog/shared_view.h"
 
 #include <stdatomic.h>

@@ -14,6 +14,7 @@
 #include "node/core/route.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
+#include "node/http/before_handler.h"
 #include "node/http/caller.h"
 #include "node/http/challenge.h"
 #include "node/http/connection.h"
@@ -26,7 +27,6 @@
 #include "node/http/proxied.h"
 #include "node/http/record.h"
 #include "node/http/refusal.h"
-#include "node/http/settled.h"
 #include "promotion/wording/remedy.h"
 #include "store/catalog/access/rights.h"
 

@@ -6,12 +6,12 @@
 #include "node/core/control/control.h"
 #include "node/core/control/site_link.h"
 #include "node/core/worker.h"
+#include "node/http/before_handler.h"
 #include "node/http/caller.h"
 #include "node/http/exchange.h"
 #include "node/http/private.h"
 #include "node/http/remote_name.h"
 #include "node/http/response.h"
-#include "node/http/settled.h"
 #include "store/catalog/shared_view.h"
 
 #include <stdlib.h>

@@ -34,8 +34,8 @@
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
-#include "node/http/handler/away.h"
 #include "node/http/handler/forward.h"
+#include "node/http/handler/restart_wait.h"
 #include "node/http/remote_name.h"
 #include "node/http/response.h"
 #include "raft/consensus.h"
@@ -153,7 +153,7 @@ static void ask_next(struct search *search)
     if (search->n_others == 0) {
         search_conclude(search);
     } else {
-        away_wait(search->exchange, search->others[--search->n_others], ask);
+        restart_wait(search->exchange, search->others[--search->n_others], ask);
     }
 }
 
@@ -280,7 +280,7 @@ static void search_start(struct exchange *exchange, uint64_t origin, enum upload
     } else if (origin == peers_self(worker->peers)) {
         ask_others(search);
     } else {
-        away_wait(exchange, origin, ask);
+        restart_wait(exchange, origin, ask);
     }
 }
 

@@ -9,8 +9,8 @@
 #include "node/cluster/files.h"
 #include "node/cluster/init.h"
 #include "node/cluster/join.h"
+#include "node/cluster/member_probe.h"
 #include "node/cluster/placeholder.h"
-#include "node/cluster/standing.h"
 #include "node/cluster/successor.h"
 #include "node/core/config.h"
 #include "node/core/own_address.h"
@@ -229,7 +229,7 @@ static void ask_network(const struct config *config, const struct cluster_files 
     struct reason why;
 
     if (verdict->state == DATA_MEMBER) {
-        standing_ask_if_moved(verdict);
+        member_probe_if_moved(verdict);
     }
     if (verdict->state == DATA_CLONED) {
         if (exclusion_store(config->data_dir, EXCLUSION_CLONED, verdict->finding.text, &why) !=

@@ -51,7 +51,7 @@
 #include "node/http/exchange.h"
 #include "node/http/listener.h"
 #include "node/promoter/promoter.h"
-#include "node/registry/settle.h"
+#include "node/registry/virtual_owner.h"
 #include "node/remotes/images/attestations.h"
 #include "node/remotes/mirrors/mirrors.h"
 #include "node/remotes/remotes.h"

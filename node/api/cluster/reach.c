@@ -11,7 +11,7 @@
 #include "node/core/route.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
-#include "node/http/handler/away.h"
+#include "node/http/handler/restart_wait.h"
 #include "node/http/response.h"
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"

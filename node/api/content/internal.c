@@ -34,7 +34,7 @@
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
-#include "node/http/handler/away.h"
+#include "node/http/handler/restart_wait.h"
 #include "node/http/response.h"
 #include "store/blobs/marks.h"
 #include "store/blobs/read.h"
@@ -317,7 +317,7 @@ static void get_ping(struct exchange *exchange)
 
     exchange_set_header(exchange, CLIENT_PORT_HEADER, "%s", strrchr(listen, ':') + 1);
     if (uploads_invite(exchange_worker(exchange)->content->uploads)) {
-        exchange_set_header(exchange, AWAY_NOT_YET_HEADER, "true");
+        exchange_set_header(exchange, FINISHING_UPLOADS_HEADER, "true");
     }
     exchange_answer(exchange, 204, NULL, BYTES_NONE);
 }

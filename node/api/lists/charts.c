@@ -14,7 +14,7 @@
 #include "node/http/handler/pull_rule.h"
 #include "node/http/remote_name.h"
 #include "node/http/virtual_name.h"
-#include "node/registry/settle.h"
+#include "node/registry/virtual_owner.h"
 #include "node/remotes/known.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/cached/blocked.h"

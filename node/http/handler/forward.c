@@ -20,8 +20,8 @@
 #include "node/http/error.h"
 #include "node/http/error_reason.h"
 #include "node/http/exchange.h"
-#include "node/http/handler/away.h"
 #include "node/http/handler/cut_upload.h"
+#include "node/http/handler/restart_wait.h"
 #include "node/http/message.h"
 #include "node/http/private.h"
 #include "node/http/response.h"
@@ -254,7 +254,7 @@ void proxy_to_owner(struct exchange *exchange, uint64_t owner)
     if (exchange_method(exchange) == HTTP_POST_) {
         proxy_upload(exchange, owner);
     } else {
-        away_wait(exchange, owner, proxy_upload);
+        restart_wait(exchange, owner, proxy_upload);
     }
 }
 

@@ -9,7 +9,7 @@
  * this disk is full or this node stops): same target and body, streamed with back-pressure, on
  * behalf of the same actor. The owner's answer, at most PROXY_ANSWER_MAX bytes, is read completely
  * and passed on unchanged. If the owner is restarting, the request waits for it
- * (node/http/handler/away.h). */
+ * (node/http/handler/restart_wait.h). */
 
 struct exchange;
 

@@ -4,7 +4,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "node/content/uploads.h"
-#include "node/http/handler/away.h"
+#include "node/http/handler/restart_wait.h"
 #include "store/blobs/left.h"
 #include "tests/lib/blob_client.h"
 #include "tests/lib/frozen_node.h"
@@ -192,7 +192,7 @@ static void test_away__nobody_waits_for_one_that_stays_away(void **state)
 
     (void)state;
     open_session(0, "gone", location);
-    say_leaving(0, true, AWAY_MS);
+    say_leaving(0, true, RESTART_WAIT_MS);
     node_stop(&cluster.nodes[0]);
     assert_int_equal(ask_status(1, "PATCH", location, NULL, BYTES_LITERAL("more")), 404);
     say_leaving(0, false, 0);

@@ -1,5 +1,5 @@
-#ifndef NODE_HTTP_HANDLER_AWAY_H
-#define NODE_HTTP_HANDLER_AWAY_H
+#ifndef NODE_HTTP_HANDLER_RESTART_WAIT_H
+#define NODE_HTTP_HANDLER_RESTART_WAIT_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -12,17 +12,17 @@ struct exchange;
 struct member_status;
 
 /* How long to wait for a member that is away, from its last report. */
-#define AWAY_MS 30000
+#define RESTART_WAIT_MS 30000
 /* In the answer to a ping: the member is leaving, but its port will stay open for a request that
  * is sent now. */
-#define AWAY_NOT_YET_HEADER "X-Caisson-Finishing-Uploads"
+#define FINISHING_UPLOADS_HEADER "X-Caisson-Finishing-Uploads"
 
 /* Is it reached or at least heard, and not about to stop? */
 bool member_is_running(const struct member_status *member);
 
-typedef void (*away_cb)(struct exchange *exchange, uint64_t member);
+typedef void (*restart_wait_cb)(struct exchange *exchange, uint64_t member);
 /* Call go_on once the member is back and reached, or was away for too long; if it has not been
  * away lately, before this returns. Meanwhile, the request's body is not read. */
-void away_wait(struct exchange *exchange, uint64_t member, away_cb go_on);
+void restart_wait(struct exchange *exchange, uint64_t member, restart_wait_cb go_on);
 
 #endif

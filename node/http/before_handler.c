@@ -1,4 +1,4 @@
-#include "node/http/settled.h"
+#include "node/http/before_handler.h"
 
 #include "base/bytes.h"
 #include "base/clock.h"

@@ -1,4 +1,4 @@
-#include "node/cluster/standing.h"
+#include "node/cluster/member_probe.h"
 
 #include "base/address.h"
 #include "base/assert.h"
@@ -56,7 +56,7 @@ static const char *listener_of(const struct node_identity *identity)
     return identity->data_listen[0] != '\0' ? identity->data_listen : identity->data_address;
 }
 
-void standing_ask_if_moved(struct data_verdict *verdict)
+void member_probe_if_moved(struct data_verdict *verdict)
 {
     PRE(verdict->state == DATA_MEMBER);
     if (!verdict->is_running && !own_address_is_local(listener_of(&verdict->identity))) {
@@ -129,7 +129,7 @@ static bool ask_peer(struct data_verdict *verdict, const struct member_call *own
     return is_member || verdict->state != DATA_MEMBER;
 }
 
-enum error standing_ask(struct data_verdict *verdict, const char (*peers)[80], size_t n_peers,
+enum error member_probe(struct data_verdict *verdict, const char (*peers)[80], size_t n_peers,
                         bool *is_working, struct reason *why)
 {
     struct member_call own = {.answer = NULL};

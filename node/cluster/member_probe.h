@@ -1,5 +1,5 @@
-#ifndef NODE_CLUSTER_STANDING_H
-#define NODE_CLUSTER_STANDING_H
+#ifndef NODE_CLUSTER_MEMBER_PROBE_H
+#define NODE_CLUSTER_MEMBER_PROBE_H
 
 #include "base/error.h"
 
@@ -15,11 +15,11 @@ struct data_verdict;
 
 /* If the member's own listener is not on this machine, asks whether it still runs at its old
  * address. The directory is then a copy. A usual start therefore costs no request. */
-void standing_ask_if_moved(struct data_verdict *verdict);
+void member_probe_if_moved(struct data_verdict *verdict);
 /* Asks the member's own address, and then the peers, which are data addresses. *is_working says
  * that it runs in this directory and follows a leader. Returns ERROR_UNAVAILABLE if nobody can
  * tell whether it is still a member. */
-enum error standing_ask(struct data_verdict *verdict, const char (*peers)[80], size_t n_peers,
+enum error member_probe(struct data_verdict *verdict, const char (*peers)[80], size_t n_peers,
                         bool *is_working, struct reason *why) MUST_USE;
 
 #endif

@@ -11,7 +11,7 @@
  * while "unsure" is being proposed. The searches for a list have no timer and no waiting request of
  * their own: their batch waits for all of them. */
 
-#include "node/registry/settle.h"
+#include "node/registry/virtual_owner.h"
 
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -21,12 +21,12 @@
 #include "node/core/control/control.h"
 #include "node/core/route.h"
 #include "node/core/worker.h"
+#include "node/http/before_handler.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/fresh.h"
 #include "node/http/handler/propose.h"
 #include "node/http/remote_name.h"
 #include "node/http/response.h"
-#include "node/http/settled.h"
 #include "node/http/view.h"
 #include "node/http/virtual_name.h"
 #include "node/registry/elsewhere.h"

@@ -1,4 +1,4 @@
-#include "node/http/handler/away.h"
+#include "node/http/handler/restart_wait.h"
 
 #include "base/assert.h"
 #include "base/clock.h"
@@ -27,7 +27,7 @@ struct away {
     uint64_t member;
     uint64_t begun_ms; /* The wait is counted from when the member was last seen stopping. */
     bool is_stopping;  /* At the last look. */
-    away_cb go_on;
+    restart_wait_cb go_on;
 };
 
 enum presence {
@@ -59,10 +59,10 @@ static enum presence presence_of(struct worker *worker, uint64_t id)
         return PRESENCE_STOPPING;
     }
     if (member->is_leaving) {
-        return member->told_ms_ago < AWAY_MS ? PRESENCE_AWAY : PRESENCE_USUAL;
+        return member->told_ms_ago < RESTART_WAIT_MS ? PRESENCE_AWAY : PRESENCE_USUAL;
     }
-    return member_is_running(member) && member->left_ms_ago / 2 < AWAY_MS ? PRESENCE_BACK
-                                                                          : PRESENCE_USUAL;
+    return member_is_running(member) && member->left_ms_ago / 2 < RESTART_WAIT_MS ? PRESENCE_BACK
+                                                                                  : PRESENCE_USUAL;
 }
 
 static void away_close_cb(uv_handle_t *handle)
@@ -82,8 +82,8 @@ static void away_timer_cb(uv_timer_t *timer);
 static void ping_done(struct peer_request *ping, enum error error, const struct reason *why)
 {
     struct away *away = container_of(ping, struct away, ping);
-    bool is_open = error == OK &&
-                   (!away->is_stopping || peer_answer_header(ping, AWAY_NOT_YET_HEADER)[0] != '\0');
+    bool is_open = error == OK && (!away->is_stopping ||
+                                   peer_answer_header(ping, FINISHING_UPLOADS_HEADER)[0] != '\0');
 
     (void)why;
     if (is_open || error == ERROR_CANCELED) {
@@ -105,7 +105,8 @@ static void away_timer_cb(uv_timer_t *timer)
         away->begun_ms = clock_monotonic_ms();
     }
     if (presence == PRESENCE_USUAL || exchange_is_gone(away->exchange) ||
-        self_is_draining(worker->self) || clock_monotonic_ms() - away->begun_ms >= AWAY_MS) {
+        self_is_draining(worker->self) ||
+        clock_monotonic_ms() - away->begun_ms >= RESTART_WAIT_MS) {
         away_end(away);
     } else if (presence != PRESENCE_AWAY) {
         peer_ping_init(&away->ping, away->member, false, &events);
@@ -115,7 +116,7 @@ static void away_timer_cb(uv_timer_t *timer)
     }
 }
 
-void away_wait(struct exchange *exchange, uint64_t member, away_cb go_on)
+void restart_wait(struct exchange *exchange, uint64_t member, restart_wait_cb go_on)
 {
     struct worker *worker = exchange_worker(exchange);
     struct away *away;

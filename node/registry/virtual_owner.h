@@ -1,5 +1,5 @@
-#ifndef NODE_REGISTRY_SETTLE_H
-#define NODE_REGISTRY_SETTLE_H
+#ifndef NODE_REGISTRY_VIRTUAL_OWNER_H
+#define NODE_REGISTRY_VIRTUAL_OWNER_H
 
 #include <jansson.h>
 #include <stdbool.h>

@@ -1,5 +1,5 @@
-#ifndef NODE_HTTP_SETTLED_H
-#define NODE_HTTP_SETTLED_H
+#ifndef NODE_HTTP_BEFORE_HANDLER_H
+#define NODE_HTTP_BEFORE_HANDLER_H
 
 #include "base/error.h"
 
