@@ -5,7 +5,7 @@
 #include "base/durable.h"
 #include "cli/report.h"
 #include "node/cluster/data_path.h"
-#include "node/cluster/data_verdict.h"
+#include "node/cluster/data_state.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -43,14 +43,14 @@ enum error installed_open(struct installed *node, const char *path, struct reaso
 
 /* --- its registry ----------------------------------------------------------------------------- */
 
-void installed_verdict(const struct installed *node, struct data_verdict *out)
+void installed_data_state(const struct installed *node, struct data_state *out)
 {
     service_user_enter(node->user);
-    data_verdict_read(node->config.data_dir, out);
+    data_state_read(node->config.data_dir, out);
     service_user_leave();
 }
 
-enum error installed_peek(const struct installed *node, const struct data_verdict *verdict,
+enum error installed_peek(const struct installed *node, const struct data_state *data_state,
                           struct catalog_counts *out, struct reason *why)
 {
     char directory[DATA_PATH_SIZE];
@@ -61,7 +61,7 @@ enum error installed_peek(const struct installed *node, const struct data_verdic
 
     data_path_join(node->config.data_dir, "meta", directory);
     service_user_enter(node->user);
-    error = catalog_peek(directory, verdict->is_running, out, why);
+    error = catalog_peek(directory, data_state->is_running, out, why);
     service_user_leave();
     if (error == OK && out->members == 0 && !is_new) {
         error = fail(why, ERROR_UNAVAILABLE,
@@ -72,7 +72,7 @@ enum error installed_peek(const struct installed *node, const struct data_verdic
     return error;
 }
 
-enum error installed_check_unused(const struct installed *node, const struct data_verdict *verdict,
+enum error installed_check_unused(const struct installed *node, const struct data_state *data_state,
                                   struct reason *why)
 {
     const char *directory = node->config.data_dir;
@@ -82,15 +82,15 @@ enum error installed_check_unused(const struct installed *node, const struct dat
     struct catalog_counts counts;
     enum error error;
 
-    PRE(data_verdict_has_member(verdict));
-    if (verdict->state != DATA_MEMBER) {
+    PRE(data_state_has_member(data_state));
+    if (data_state->kind != DATA_MEMBER) {
         return fail(why, ERROR_EXISTS, "%s has a node that was in use (%.300s)", directory,
-                    verdict->finding.text);
+                    data_state->finding.text);
     }
     if (!has_blobs && cluster_files_never_ran(directory)) {
         return OK;
     }
-    error = installed_peek(node, verdict, &counts, why);
+    error = installed_peek(node, data_state, &counts, why);
     if (error != OK || (!has_blobs && counts.members <= 1 && counts.users <= 1 &&
                         counts.repositories == 0 && counts.blobs == 0 && counts.pipelines == 0)) {
         return error;

@@ -13,7 +13,7 @@
  * as a whole. They look at it here, plan its configuration (cli/installed_config.h), and then make
  * the change while its service is stopped (cli/installed_service.h). */
 
-struct data_verdict;
+struct data_state;
 
 struct installed {
     char path[PATH_MAX];      /* The configuration file's path, with symbolic links resolved. */
@@ -28,16 +28,16 @@ struct installed {
  * user may not change it; ERROR_INVALID. */
 enum error installed_open(struct installed *node, const char *path, struct reason *why) MUST_USE;
 
-/* Calls data_verdict_read() as the node's user. The verdict borrows from node. */
-void installed_verdict(const struct installed *node, struct data_verdict *out);
+/* Calls data_state_read() as the node's user. The state borrows from node. */
+void installed_data_state(const struct installed *node, struct data_state *out);
 /* Counts the content of the member's catalog (see catalog_peek()), whether the node runs or not.
  * ERROR_UNAVAILABLE also if the catalog is empty although the registry is not new. */
-enum error installed_peek(const struct installed *node, const struct data_verdict *verdict,
+enum error installed_peek(const struct installed *node, const struct data_state *data_state,
                           struct catalog_counts *out, struct reason *why) MUST_USE;
 /* Returns OK if the member is a registry as the package creates it, so that nothing is lost with
  * it. ERROR_EXISTS: it is in use, and why says what it has, without advice. Other errors mean that
  * this is not known. */
-enum error installed_check_unused(const struct installed *node, const struct data_verdict *verdict,
+enum error installed_check_unused(const struct installed *node, const struct data_state *data_state,
                                   struct reason *why) MUST_USE;
 
 /* The path of the file with the first password of 'admin', which the package wrote. False: there is

@@ -7,7 +7,7 @@
 #include "cli/installed.h"
 #include "cli/start_check.h"
 #include "node/cluster/data_path.h"
-#include "node/cluster/data_verdict.h"
+#include "node/cluster/data_state.h"
 #include "node/core/local_url.h"
 #include "node/core/peers/blocking.h"
 
@@ -75,18 +75,18 @@ static enum error ask_ready(const char *server, struct reason *why)
     return error;
 }
 
-/* The verdict would try the lock, and could make a start fail. */
+/* The state would try the lock, and could make a start fail. */
 static enum error check_not_excluded(const struct config *config, struct reason *why)
 {
-    struct data_verdict verdict = {.directory = config->data_dir};
+    struct data_state data_state = {.directory = config->data_dir};
     struct reason finding;
-    enum exclusion kind = exclusion_read(verdict.directory, &finding);
+    enum exclusion kind = exclusion_read(data_state.directory, &finding);
 
     if (kind == EXCLUSION_NONE) {
         return OK;
     }
-    data_verdict_exclude(&verdict, kind, finding.text);
-    return data_verdict_fail(&verdict, config->file, why);
+    data_state_exclude(&data_state, kind, finding.text);
+    return data_state_fail(&data_state, config->file, why);
 }
 
 enum error installed_wait_ready(const struct config *config, uint64_t ready_ms, struct reason *why)

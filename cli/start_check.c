@@ -42,22 +42,22 @@ static enum error check_secret(const struct config *config, struct reason *why)
 
 static enum error refuse(const struct config *config, struct start_check *check, struct reason *why)
 {
-    data_verdict_advise(&check->verdict, config->file, &check->advice);
-    *why = check->verdict.finding;
-    return check->verdict.error;
+    data_state_advise(&check->data_state, config->file, &check->advice);
+    *why = check->data_state.finding;
+    return check->data_state.error;
 }
 
 /* identity gets the addresses of the node that a start would create. */
 static enum error check_vacant(const struct config *config, struct start_check *check,
                                struct node_identity *identity, struct reason *why)
 {
-    const struct data_verdict *verdict = &check->verdict;
+    const struct data_state *data_state = &check->data_state;
     struct config joining = *config;
     enum error error = OK;
 
     if (config->join_peers.n > 0) {
-        error = cluster_complete_config(&joining, verdict->has_identity ? &verdict->identity : NULL,
-                                        why);
+        error = cluster_complete_config(
+            &joining, data_state->has_identity ? &data_state->identity : NULL, why);
         error = error != OK || config->join_token[0] != '\0' ? error : check_secret(config, why);
     } else if (!config->may_init) {
         error = refuse(config, check, why);
@@ -69,7 +69,7 @@ static enum error check_vacant(const struct config *config, struct start_check *
 /* The keys under `join` are needed on the day when the disk, and with it the identity, is lost. */
 static void warn_of_other_name(const struct config *config, struct start_check *check)
 {
-    const char *name = check->verdict.identity.name;
+    const char *name = check->data_state.identity.name;
     struct config joining = *config;
     struct reason why;
 
@@ -86,22 +86,22 @@ static void warn_of_other_name(const struct config *config, struct start_check *
 static enum error check_member(const struct config *config, struct start_check *check,
                                struct reason *why)
 {
-    struct data_verdict *verdict = &check->verdict;
-    enum error error = cluster_check_name(config, verdict, why);
+    struct data_state *data_state = &check->data_state;
+    enum error error = cluster_check_name(config, data_state, why);
 
     error = error != OK ? error : level_file_check(config->data_dir, why);
-    if (error == OK && verdict->state == DATA_MEMBER) {
-        member_probe_if_moved(verdict);
+    if (error == OK && data_state->kind == DATA_MEMBER) {
+        member_probe_if_moved(data_state);
     }
     if (error != OK) {
         return error;
     }
-    if (verdict->state == DATA_MEMBER) {
+    if (data_state->kind == DATA_MEMBER) {
         warn_of_other_name(config, check);
-    } else if (cluster_joins_again(config, verdict)) {
-        (void)fail(&check->warning, verdict->error,
+    } else if (cluster_joins_again(config, data_state)) {
+        (void)fail(&check->warning, data_state->error,
                    "%.400s. When it starts, the node joins again, if the other nodes have a quorum",
-                   verdict->finding.text);
+                   data_state->finding.text);
     } else {
         return refuse(config, check, why);
     }
@@ -111,8 +111,8 @@ static enum error check_member(const struct config *config, struct start_check *
 static enum error check_files(const struct config *config, struct start_check *check,
                               struct node_identity *identity, struct reason *why)
 {
-    data_verdict_read(config->data_dir, &check->verdict);
-    *identity = check->verdict.identity;
+    data_state_read(config->data_dir, &check->data_state);
+    *identity = check->data_state.identity;
     if (algorithms_check(why) != OK) {
         return ERROR_UNSUPPORTED;
     }
@@ -122,16 +122,16 @@ static enum error check_files(const struct config *config, struct start_check *c
                     "user %u, who runs the node, may not read %s: correct its owner or mode",
                     geteuid(), config->file);
     }
-    if (data_verdict_is_vacant(&check->verdict)) {
+    if (data_state_is_vacant(&check->data_state)) {
         return check_vacant(config, check, identity, why);
     }
-    return data_verdict_has_member(&check->verdict) ? check_member(config, check, why)
-                                                    : refuse(config, check, why);
+    return data_state_has_member(&check->data_state) ? check_member(config, check, why)
+                                                     : refuse(config, check, why);
 }
 
 enum error start_check_run(const struct config *config, struct start_check *out, struct reason *why)
 {
-    const struct data_verdict *verdict = &out->verdict;
+    const struct data_state *data_state = &out->data_state;
     struct node_identity identity;
     struct reason port;
     enum error error, of_ports;
@@ -141,8 +141,8 @@ enum error start_check_run(const struct config *config, struct start_check *out,
     error = check_files(config, out, &identity, why);
     service_user_leave();
     /* A used port would prevent any first start, too. The service may use ports below 1024. */
-    if ((error != OK && error != ERROR_NOT_FOUND) || verdict->is_running ||
-        (data_verdict_has_member(verdict) && !verdict->has_identity)) {
+    if ((error != OK && error != ERROR_NOT_FOUND) || data_state->is_running ||
+        (data_state_has_member(data_state) && !data_state->has_identity)) {
         return error;
     }
     of_ports = start_check_ports(config, &identity, &port);
@@ -151,7 +151,7 @@ enum error start_check_run(const struct config *config, struct start_check *out,
     }
     *why = port;
     out->advice = (struct reason){""};
-    if (of_ports != ERROR_BUSY && verdict->state == DATA_MEMBER) {
+    if (of_ports != ERROR_BUSY && data_state->kind == DATA_MEMBER) {
         (void)fail(
             &out->advice, of_ports,
             "If the address of this machine has changed, run `caisson node move`, or correct "

@@ -2,7 +2,7 @@
 #define CLI_START_CHECK_H
 
 #include "base/error.h"
-#include "node/cluster/data_verdict.h"
+#include "node/cluster/data_state.h"
 
 /* Would the node start and work with its data directory and its ports? `serve --check` and `doctor`
  * ask this. The functions block, and change nothing. */
@@ -10,7 +10,7 @@
 struct config;
 
 struct start_check {
-    struct data_verdict verdict;
+    struct data_state data_state;
     struct reason advice;  /* What to do about the error, or "" if its reason says that. */
     struct reason warning; /* What deserves attention although the node would start, or "". */
 };

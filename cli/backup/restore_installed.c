@@ -3,22 +3,22 @@
 #include "cli/backup/restore.h"
 #include "cli/installed_service.h"
 #include "cli/place.h"
-#include "node/cluster/data_verdict.h"
+#include "node/cluster/data_state.h"
 
 #include <string.h>
 
 static enum error check_directory(struct installed_restore *restore,
-                                  const struct data_verdict *verdict, struct reason *why)
+                                  const struct data_state *data_state, struct reason *why)
 {
     struct reason use;
     enum error error;
 
-    if (!data_verdict_has_member(verdict)) {
-        return data_verdict_is_vacant(verdict) || verdict->state == DATA_RESTORING
+    if (!data_state_has_member(data_state)) {
+        return data_state_is_vacant(data_state) || data_state->kind == DATA_RESTORING
                    ? OK
-                   : data_verdict_fail(verdict, restore->node.config.file, why);
+                   : data_state_fail(data_state, restore->node.config.file, why);
     }
-    error = installed_check_unused(&restore->node, verdict, &use);
+    error = installed_check_unused(&restore->node, data_state, &use);
     restore->is_unused = error == OK;
     if (error == OK || restore->is_forced) {
         return OK;
@@ -48,16 +48,16 @@ enum error installed_restore_plan(struct installed_restore *restore, struct reas
 {
     struct cluster_files *files = &restore->restoring->cluster.files;
     const struct node_identity *old = NULL;
-    struct data_verdict verdict;
+    struct data_state data_state;
     struct config named;
     enum error error;
 
     cluster_files_init(files);
-    installed_verdict(&restore->node, &verdict);
-    error = check_directory(restore, &verdict, why);
-    if (verdict.has_identity) {
-        address_host(verdict.identity.raft_address, restore->plan.old_host);
-        old = restore->is_unused || verdict.state == DATA_CLONED ? NULL : &verdict.identity;
+    installed_data_state(&restore->node, &data_state);
+    error = check_directory(restore, &data_state, why);
+    if (data_state.has_identity) {
+        address_host(data_state.identity.raft_address, restore->plan.old_host);
+        old = restore->is_unused || data_state.kind == DATA_CLONED ? NULL : &data_state.identity;
     }
     error = error != OK ? error : find_host(restore, old, why);
     if (error == OK && restore->name != NULL) {
@@ -76,16 +76,16 @@ enum error installed_restore_plan(struct installed_restore *restore, struct reas
 static enum error give_up_member(const struct installed_restore *restore, struct reason *why)
 {
     const struct installed *node = &restore->node;
-    struct data_verdict verdict;
+    struct data_state data_state;
     struct cluster_files files;
     enum error error = OK;
 
-    installed_verdict(node, &verdict);
-    if (!data_verdict_has_member(&verdict)) {
+    installed_data_state(node, &data_state);
+    if (!data_state_has_member(&data_state)) {
         return OK;
     }
     if (!restore->is_forced) { /* Its service was running until now. */
-        error = installed_check_unused(node, &verdict, why);
+        error = installed_check_unused(node, &data_state, why);
     }
     cluster_files_init(&files);
     memcpy(files.directory, node->config.data_dir, sizeof files.directory);

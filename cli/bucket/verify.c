@@ -118,7 +118,7 @@ static void print_run(const json_t *run)
     if (!cli_is_quiet()) {
         print_lifecycle(run);
     }
-    /* After a failure, this last line would read as the verdict. */
+    /* After a failure, this last line would read as the result. */
     if (!cli_is_quiet() && cli_text(run, "error")[0] == '\0') {
         if (!given.content) {
             cli_line("Only names and sizes were compared: `caisson bucket verify --content` also "

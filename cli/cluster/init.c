@@ -15,7 +15,7 @@
 #include "cli/output.h"
 #include "cli/place.h"
 #include "cli/report.h"
-#include "node/cluster/data_verdict.h"
+#include "node/cluster/data_state.h"
 #include "node/cluster/files.h"
 #include "node/cluster/label_json.h"
 #include "node/cluster/member_probe.h"
@@ -191,7 +191,7 @@ static int make_cluster(struct cluster_init *init, struct reason *why)
 
 struct relocation {
     struct installed node;
-    struct data_verdict verdict;
+    struct data_state data_state;
     struct installed_plan plan;
     struct cluster_init init; /* Its files describe the node after the change. It gets the token. */
     bool is_move;             /* Create no token. */
@@ -206,10 +206,10 @@ static enum error check_is_alone(const struct relocation *relocation, struct rea
     enum error error;
 
     /* It was alone when it got these commands, and has not worked since. */
-    if (cluster_files_has_bootstrap(relocation->verdict.directory)) {
+    if (cluster_files_has_bootstrap(relocation->data_state.directory)) {
         return OK;
     }
-    error = installed_peek(&relocation->node, &relocation->verdict, &counts, why);
+    error = installed_peek(&relocation->node, &relocation->data_state, &counts, why);
     if (error == OK && counts.members > 1) {
         error = fail(why, ERROR_EXISTS,
                      "this cluster already has %" PRIu64
@@ -221,26 +221,26 @@ static enum error check_is_alone(const struct relocation *relocation, struct rea
 
 static enum error check_directory(struct relocation *relocation, struct reason *why)
 {
-    struct data_verdict *verdict = &relocation->verdict;
+    struct data_state *data_state = &relocation->data_state;
 
-    installed_verdict(&relocation->node, verdict);
-    if (verdict->state == DATA_MEMBER) {
-        member_probe_if_moved(verdict);
+    installed_data_state(&relocation->node, data_state);
+    if (data_state->kind == DATA_MEMBER) {
+        member_probe_if_moved(data_state);
     }
-    if (verdict->state == DATA_MEMBER) {
+    if (data_state->kind == DATA_MEMBER) {
         return relocation->is_move ? OK : check_is_alone(relocation, why);
     }
-    return verdict->state == DATA_EMPTY && !relocation->is_move
+    return data_state->kind == DATA_EMPTY && !relocation->is_move
                ? OK
-               : data_verdict_fail(verdict, relocation->node.config.file, why);
+               : data_state_fail(data_state, relocation->node.config.file, why);
 }
 
 /* The host of the node, unless given. By default, a name stays; `node move` and a node on a
  * loopback address take the machine's only address; other addresses stay. */
 static enum error find_host(struct relocation *relocation, struct reason *why)
 {
-    const char *old = relocation->verdict.has_identity ? relocation->verdict.identity.raft_address
-                                                       : NULL;
+    const char *old =
+        relocation->data_state.has_identity ? relocation->data_state.identity.raft_address : NULL;
     struct installed_plan *plan = &relocation->plan;
 
     if (old != NULL) {
@@ -269,7 +269,7 @@ static void listen_at(const char *host, const char *configured, const char *old,
 
 static enum error plan_move(struct relocation *relocation, struct reason *why)
 {
-    const struct node_identity *old = &relocation->verdict.identity;
+    const struct node_identity *old = &relocation->data_state.identity;
     struct cluster_files *files = &relocation->init.files;
     struct node_identity *new = &files->identity;
     struct installed_plan *plan = &relocation->plan;
@@ -296,12 +296,12 @@ static enum error make_plan(struct relocation *relocation, struct reason *why)
     enum error error = check_directory(relocation, why);
 
     cluster_files_init(files);
-    error = error != OK ? error : cluster_check_name(&node->config, &relocation->verdict, why);
+    error = error != OK ? error : cluster_check_name(&node->config, &relocation->data_state, why);
     error = error != OK ? error : find_host(relocation, why);
     error = error != OK ? error
                         : cli_certificate_use(&given.tls, node, relocation->is_dry_run, why);
     if (error == OK) {
-        error = relocation->verdict.state == DATA_EMPTY
+        error = relocation->data_state.kind == DATA_EMPTY
                     ? installed_plan_member(node, NULL, &relocation->plan, files, why)
                     : plan_move(relocation, why);
     }
@@ -370,8 +370,8 @@ static void print_relocation(const struct relocation *relocation, bool is_starte
         return;
     }
     printf("%s is reachable at %s. %s\n", identity->name, relocation->plan.host,
-           relocation->verdict.state == DATA_EMPTY ? "It has a new, empty registry."
-                                                   : "Its content was kept.");
+           relocation->data_state.kind == DATA_EMPTY ? "It has a new, empty registry."
+                                                     : "Its content was kept.");
     if (!is_started) {
         printf("Start it:\n\n    caisson serve --config %s\n\n", SHELL_WORD(relocation->node.path));
     }
@@ -394,7 +394,7 @@ static int show_relocation(const struct relocation *relocation)
     const struct cluster_files *files = &relocation->init.files;
     json_t *after;
 
-    if (relocation->verdict.state == DATA_EMPTY) {
+    if (relocation->data_state.kind == DATA_EMPTY) {
         return cli_show_new_node(files);
     }
     after = json_pack("{s:s, s:s*}", "host", relocation->plan.host, "join-token",
@@ -410,8 +410,8 @@ static int relocate(struct relocation *relocation)
 {
     struct installed_change change = {.config = &relocation->plan.config,
                                       .identity = &relocation->init.files.identity,
-                                      .run = relocation->verdict.state == DATA_EMPTY ? create
-                                                                                     : move,
+                                      .run = relocation->data_state.kind == DATA_EMPTY ? create
+                                                                                       : move,
                                       .data = relocation,
                                       .ready_ms = relocation->is_move ? 0 : INSTALLED_READY_MS};
     struct reason why = {""};

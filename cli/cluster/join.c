@@ -199,7 +199,7 @@ static enum error join_or_stay(struct join_request *request, struct reason *why)
         error = OK;
     }
     if (request->fate == RESIDENT_STAYS) {
-        request->files.identity = request->resident.verdict.identity;
+        request->files.identity = request->resident.data_state.identity;
     }
     return error;
 }
@@ -209,7 +209,7 @@ static enum error change_installed(void *data, struct reason *why)
     struct join_request *request = data;
     const struct resident *resident = &request->resident;
     const struct installed *node = request->node;
-    bool loses_password = request->fate == RESIDENT_REPLACED && resident->verdict.has_identity &&
+    bool loses_password = request->fate == RESIDENT_REPLACED && resident->data_state.has_identity &&
                           !resident->is_ours;
     struct statvfs disk;
     enum error error = OK;
@@ -222,9 +222,9 @@ static enum error change_installed(void *data, struct reason *why)
                     node->config.data_dir, ROOM_LEAST >> 20);
     }
     if (resident->is_unused) { /* It may have got content while its service was still running. */
-        struct data_verdict stopped;
+        struct data_state stopped;
 
-        installed_verdict(node, &stopped);
+        installed_data_state(node, &stopped);
         error = given.is_forced ? OK : installed_check_unused(node, &stopped, why);
     }
     if (error == OK && loses_password) {
@@ -248,7 +248,7 @@ static enum error change_installed(void *data, struct reason *why)
 static void print_result(const struct join_request *request, json_t *more_taken)
 {
     const struct node_identity *identity = &request->files.identity;
-    const struct node_identity *old = &request->resident.verdict.identity;
+    const struct node_identity *old = &request->resident.data_state.identity;
     struct label_change labels = {.votes = VOTES_KEEP};
     bool stays = request->fate == RESIDENT_STAYS;
     bool has_labels = cli_labels_read(&given.labels, &labels, NULL) == OK &&
@@ -259,13 +259,14 @@ static void print_result(const struct join_request *request, json_t *more_taken)
                  "`caisson node update`",
                  identity->name);
     }
-    if (request->resident.verdict.state == DATA_DELETED && !has_labels) {
+    if (request->resident.data_state.kind == DATA_DELETED && !has_labels) {
         cli_note("a deleted node loses its zone, its weight and the role of a witness: check "
                  "`caisson node show %s`",
                  SHELL_WORD(identity->name));
     }
-    if (!stays && request->resident.is_ours && request->resident.verdict.state != DATA_CLONED &&
-        request->resident.verdict.state != DATA_DELETED && strcmp(old->name, identity->name) != 0) {
+    if (!stays && request->resident.is_ours && request->resident.data_state.kind != DATA_CLONED &&
+        request->resident.data_state.kind != DATA_DELETED &&
+        strcmp(old->name, identity->name) != 0) {
         cli_note("unless another machine has replaced %s, remove it with `caisson node delete %s`",
                  old->name, SHELL_WORD(old->name));
     }
@@ -279,7 +280,7 @@ static void print_result(const struct join_request *request, json_t *more_taken)
            request->node != NULL && !stays ? " The cluster's users and passwords now apply." : "");
     if (request->node == NULL) {
         cli_place_print_start(&request->files);
-    } else if (!request->node->is_service && !(stays && request->resident.verdict.is_running)) {
+    } else if (!request->node->is_service && !(stays && request->resident.data_state.is_running)) {
         printf("Start it with:    caisson serve --config %s\n", SHELL_WORD(request->node->path));
     }
 }
@@ -298,7 +299,7 @@ static int join_installed(struct join_request *request, struct reason *why)
 
     if (request->fate == RESIDENT_STAYS && request->resident.is_working &&
         !request->plan.changes_files) {
-        request->files.identity = request->resident.verdict.identity;
+        request->files.identity = request->resident.data_state.identity;
         error = node->is_service ? installed_wait_ready(change.config, change.ready_ms, why) : OK;
     } else {
         error = installed_change(node, &change, why);
@@ -322,7 +323,7 @@ static int join_in_directory(struct join_request *request, struct reason *why)
 {
     enum error error;
 
-    if (request->fate != RESIDENT_STAYS && !request->resident.verdict.is_running) {
+    if (request->fate != RESIDENT_STAYS && !request->resident.data_state.is_running) {
         cli_place_warn_of_ports(&request->files);
     }
     service_user_enter(request->user);
@@ -342,13 +343,14 @@ static int show_dry_run(struct join_request *request, struct reason *why)
     if (request->fate == RESIDENT_STAYS) {
         json_t *changes = json_array();
 
-        cli_note("%s is already a node of this cluster", request->resident.verdict.identity.name);
+        cli_note("%s is already a node of this cluster",
+                 request->resident.data_state.identity.name);
         cli_preview_print(changes);
         json_decref(changes);
         return CLI_OK;
     }
     if (request->fate == RESIDENT_FORKED && request->node != NULL &&
-        request->resident.verdict.is_running) {
+        request->resident.data_state.is_running) {
         cli_note("to see the changes that the new cluster lacks, stop the node before the dry run");
     } else if (request->fate == RESIDENT_FORKED) {
         service_user_enter(request->user);

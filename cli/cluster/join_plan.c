@@ -62,16 +62,17 @@ static enum error discover_cluster(struct join_request *request, struct reason *
 static void ask_about_member(struct join_request *request)
 {
     struct resident *resident = &request->resident;
-    const struct data_verdict usable = resident->verdict;
+    const struct data_state usable = resident->data_state;
     struct reason use;
 
-    resident->doubt = member_probe(&resident->verdict, request->join.peers, request->join.n_peers,
-                                   &resident->is_working, &resident->doubt_why);
+    resident->doubt = member_probe(&resident->data_state, request->join.peers,
+                                   request->join.n_peers, &resident->is_working,
+                                   &resident->doubt_why);
     if (request->is_dry_run) {
         resident->doubt = OK;
     }
     /* Machines from one image have copies of the package's registry. */
-    resident->is_unused = resident->verdict.state == DATA_CLONED && request->node != NULL &&
+    resident->is_unused = resident->data_state.kind == DATA_CLONED && request->node != NULL &&
                           installed_check_unused(request->node, &usable, &use) == OK;
 }
 
@@ -81,7 +82,7 @@ static bool is_of_other_cluster(const struct join_request *request)
     char cluster[33];
     struct buffer text;
     uint64_t member;
-    bool is_known = durable_read(request->resident.verdict.directory, "tls/node.crt",
+    bool is_known = durable_read(request->resident.data_state.directory, "tls/node.crt",
                                  CERTIFICATE_MAX, &text, NULL) == OK &&
                     tls_certificate_node(buffer_view(&text), cluster, &member, NULL) == OK;
 
@@ -110,7 +111,7 @@ enum error join_plan_examine(struct join_request *request, struct reason *why)
     const char *directory = request->node != NULL ? request->node->config.data_dir
                                                   : request->place->data_dir;
     struct resident *resident = &request->resident;
-    struct data_verdict *verdict = &resident->verdict;
+    struct data_state *data_state = &resident->data_state;
     enum error error = check_invitation(request, why);
 
     error = error != OK ? error : find_user(request, directory, why);
@@ -124,24 +125,25 @@ enum error join_plan_examine(struct join_request *request, struct reason *why)
                           .has_name = request->place->name != NULL,
                           .has_address = has_address(request->place)};
     service_user_enter(request->user);
-    data_verdict_read(directory, verdict);
+    data_state_read(directory, data_state);
     service_user_leave();
-    if (!data_verdict_has_member(verdict)) {
+    if (!data_state_has_member(data_state)) {
         return OK;
     }
     error = discover_cluster(request, why);
-    if (!verdict->has_identity) {
+    if (!data_state->has_identity) {
         resident->is_nameless_stranger = is_of_other_cluster(request);
         return error;
     }
-    resident->is_ours = strcmp(verdict->identity.cluster, request->cluster) == 0;
-    if (resident->is_ours && verdict->state == DATA_MEMBER) {
+    resident->is_ours = strcmp(data_state->identity.cluster, request->cluster) == 0;
+    if (resident->is_ours && data_state->kind == DATA_MEMBER) {
         ask_about_member(request);
     } else if (!resident->is_ours) {
-        resident->doubt = request->node != NULL
-                              ? installed_check_unused(request->node, verdict, &resident->doubt_why)
-                              : fail(&resident->doubt_why, ERROR_EXISTS,
-                                     "%s already contains a node of another cluster", directory);
+        resident->doubt =
+            request->node != NULL
+                ? installed_check_unused(request->node, data_state, &resident->doubt_why)
+                : fail(&resident->doubt_why, ERROR_EXISTS,
+                       "%s already contains a node of another cluster", directory);
         resident->is_unused = resident->doubt == OK;
     }
     /* The join waits for a silent peer, but only an unused registry may go for any cluster. */
@@ -180,15 +182,15 @@ static enum error place_in_directory(struct join_request *request, const struct 
 static enum error place_installed(struct join_request *request, const struct node_identity *old,
                                   struct reason *why)
 {
-    const struct data_verdict *verdict = &request->resident.verdict;
+    const struct data_state *data_state = &request->resident.data_state;
     struct installed_plan *plan = &request->plan;
     const char *peer = request->join.peers[0], *name = request->place->name;
     struct utsname machine;
     struct config scratch;
     enum error error = OK;
 
-    if (verdict->has_identity) {
-        address_host(verdict->identity.raft_address, plan->old_host);
+    if (data_state->has_identity) {
+        address_host(data_state->identity.raft_address, plan->old_host);
     }
     if (request->place->address != NULL) {
         error = own_address_parse(request->place->address, plan->host, why);
@@ -199,7 +201,7 @@ static enum error place_installed(struct join_request *request, const struct nod
     }
     CHECK(uname(&machine) == 0);
     /* A clone's configuration has the name of the original. */
-    if (error == OK && (name != NULL || verdict->state == DATA_CLONED)) {
+    if (error == OK && (name != NULL || data_state->kind == DATA_CLONED)) {
         config_init(&scratch);
         error = config_set(&scratch, "name", name != NULL ? name : machine.nodename, why);
         memcpy(plan->name, scratch.name, sizeof plan->name);

@@ -6,20 +6,20 @@
 
 const struct node_identity *resident_defaults(const struct resident *resident)
 {
-    const struct data_verdict *verdict = &resident->verdict;
+    const struct data_state *data_state = &resident->data_state;
     bool is_wanted = resident->keeps_content || resident->is_forced ||
-                     (resident->is_ours && verdict->state == DATA_MEMBER);
+                     (resident->is_ours && data_state->kind == DATA_MEMBER);
 
-    return is_wanted && verdict->has_identity && verdict->state != DATA_CLONED &&
+    return is_wanted && data_state->has_identity && data_state->kind != DATA_CLONED &&
                    !resident->is_unused
-               ? &verdict->identity
+               ? &data_state->identity
                : NULL;
 }
 
 static enum error refuse_changes(const struct resident *resident, bool is_renamed,
                                  struct reason *why)
 {
-    const struct node_identity *old = &resident->verdict.identity;
+    const struct node_identity *old = &resident->data_state.identity;
 
     if (is_renamed) {
         return fail(
@@ -37,7 +37,7 @@ static enum error refuse_changes(const struct resident *resident, bool is_rename
 static enum error decide_member(const struct resident *resident, const struct node_identity *wanted,
                                 enum resident_fate *out, struct reason *why)
 {
-    const struct node_identity *old = &resident->verdict.identity;
+    const struct node_identity *old = &resident->data_state.identity;
     bool is_renamed = strcmp(old->name, wanted->name) != 0;
     bool is_moved = strcmp(old->raft_address, wanted->raft_address) != 0 ||
                     strcmp(old->data_address, wanted->data_address) != 0;
@@ -78,20 +78,20 @@ static enum error refuse_stranger(const struct resident *resident, struct reason
 static enum error check_replacement(const struct resident *resident,
                                     const struct node_identity *wanted, struct reason *why)
 {
-    const struct data_verdict *verdict = &resident->verdict;
+    const struct data_state *data_state = &resident->data_state;
 
-    if (verdict->state == DATA_CLONED && !resident->has_name &&
-        strcmp(verdict->identity.name, wanted->name) == 0) {
+    if (data_state->kind == DATA_CLONED && !resident->has_name &&
+        strcmp(data_state->identity.name, wanted->name) == 0) {
         return fail(why, ERROR_EXISTS,
                     "%.300s. Under the same name, this machine would replace the original: choose "
                     "another one with --name",
-                    verdict->finding.text);
+                    data_state->finding.text);
     }
-    if (verdict->state == DATA_CONTRADICTED && !resident->is_forced) {
+    if (data_state->kind == DATA_CONTRADICTED && !resident->is_forced) {
         return fail(why, ERROR_EXISTS,
                     "%.200s. This node may have the only copy: to keep it, run `caisson cluster "
                     "recover --data-dir %s`. To discard those changes, add --force",
-                    verdict->finding.text, SHELL_WORD(verdict->directory));
+                    data_state->finding.text, SHELL_WORD(data_state->directory));
     }
     return OK;
 }
@@ -99,25 +99,25 @@ static enum error check_replacement(const struct resident *resident,
 enum error resident_decide(const struct resident *resident, const struct node_identity *wanted,
                            enum resident_fate *out, struct reason *why)
 {
-    const struct data_verdict *verdict = &resident->verdict;
-    bool is_stranger = verdict->has_identity && !resident->is_ours;
+    const struct data_state *data_state = &resident->data_state;
+    bool is_stranger = data_state->has_identity && !resident->is_ours;
 
-    *out = data_verdict_is_vacant(verdict) ? RESIDENT_NONE : RESIDENT_REPLACED;
-    if (verdict->state == DATA_EMPTY && resident->keeps_content) {
+    *out = data_state_is_vacant(data_state) ? RESIDENT_NONE : RESIDENT_REPLACED;
+    if (data_state->kind == DATA_EMPTY && resident->keeps_content) {
         return fail(
             why, ERROR_NOT_FOUND,
             "%.300s, so there is no content to keep. For an empty disk, omit --keep-content",
-            verdict->finding.text);
+            data_state->finding.text);
     }
     if (*out == RESIDENT_NONE || resident->is_unused ||
-        (verdict->state == DATA_RESTORING && resident->is_forced)) {
+        (data_state->kind == DATA_RESTORING && resident->is_forced)) {
         return OK;
     }
     if (resident->is_nameless_stranger && !resident->is_forced) {
         return fail(why, ERROR_EXISTS,
                     "%.250s. That node belongs to another cluster, so this one would delete the "
                     "images that only it has. To join anyway, add --force",
-                    verdict->finding.text);
+                    data_state->finding.text);
     }
     if (is_stranger && resident->keeps_content) {
         *out = RESIDENT_FORKED;
@@ -126,11 +126,11 @@ enum error resident_decide(const struct resident *resident, const struct node_id
     if (is_stranger && !resident->is_forced) {
         return refuse_stranger(resident, why);
     }
-    if (verdict->state == DATA_MEMBER) {
+    if (data_state->kind == DATA_MEMBER) {
         return resident->is_forced ? OK : decide_member(resident, wanted, out, why);
     }
-    if (!data_verdict_has_member(verdict) || !(resident->keeps_content || resident->is_forced)) {
-        return data_verdict_check_vacant(verdict, resident->config_file, why);
+    if (!data_state_has_member(data_state) || !(resident->keeps_content || resident->is_forced)) {
+        return data_state_check_vacant(data_state, resident->config_file, why);
     }
     return check_replacement(resident, wanted, why);
 }

@@ -2,15 +2,15 @@
 #define CLI_CLUSTER_RESIDENT_H
 
 #include "base/error.h"
-#include "node/cluster/data_verdict.h"
+#include "node/cluster/data_state.h"
 
 #include <stdbool.h>
 
 /* What `caisson cluster join` does about the node that the data directory already has. Pure. */
 
 struct resident {
-    struct data_verdict verdict;
-    const char *config_file;   /* For advice, as for data_verdict_advise(). */
+    struct data_state data_state;
+    const char *config_file;   /* For advice, as for data_state_advise(). */
     bool is_ours;              /* It is, or was, a member of the cluster to join. */
     bool is_nameless_stranger; /* It has no identity, and a certificate of another cluster. */
     bool is_working;           /* It runs, and follows a leader of that cluster. */

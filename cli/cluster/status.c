@@ -222,15 +222,15 @@ static void print_space(const json_t *space)
              cli_text(space, "limited_by"));
 }
 
-static void print_zone_verdict(const json_t *verdict)
+static void print_zone_health(const json_t *health)
 {
-    const char *answer = cli_text(verdict, "answer");
+    const char *answer = cli_text(health, "answer");
 
     cli_line("%s: %s",
              strcmp(answer, "yes") == 0  ? "The cluster can lose any one zone"
              : strcmp(answer, "no") == 0 ? "The cluster cannot lose a zone"
                                          : "It is not known whether the cluster can lose a zone",
-             cli_text(verdict, "why"));
+             cli_text(health, "why"));
 }
 
 static bool is_bad(const struct findings *found)
@@ -278,9 +278,9 @@ static void print_problems(const json_t *cluster, const char *last)
 
 static void print_status(const struct cli_args *args, const json_t *cluster)
 {
-    json_t *verdict = json_object_get(cluster, "can_lose_a_node");
-    const char *why = json_member_string(verdict, "why");
-    bool can_lose = json_is_true(json_object_get(verdict, "yes"));
+    json_t *health = json_object_get(cluster, "can_lose_a_node");
+    const char *why = json_member_string(health, "why");
+    bool can_lose = json_is_true(json_object_get(health, "yes"));
     char advice[FINDING_TEXT_MAX];
     json_t *member;
     size_t i;
@@ -321,7 +321,7 @@ static void print_status(const struct cli_args *args, const json_t *cluster)
         cli_line("%s", advice);
     }
     if (json_object_get(cluster, "can_lose_a_zone") != NULL) {
-        print_zone_verdict(json_object_get(cluster, "can_lose_a_zone"));
+        print_zone_health(json_object_get(cluster, "can_lose_a_zone"));
     }
     if (is_single(cluster)) {
         printf("This is the only node. With three nodes, you could take any one of them down.\n");

@@ -12,7 +12,7 @@ struct cli_client;
 /* Tags that retention rules remove. Returns whether any may go. */
 bool config_effects_on_tags(const struct cli_client *client, const json_t *settings,
                             const json_t *plan, json_t *sentences);
-/* Open promotions of changed pipelines, with their verdict now and then. */
+/* Open promotions of changed pipelines, with their result now and then. */
 void config_effects_on_promotions(const struct cli_client *client, const json_t *settings,
                                   const json_t *plan, json_t *sentences);
 

@@ -18,7 +18,7 @@
 #include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/table.h"
-#include "promotion/retention/verdict.h"
+#include "promotion/retention/deletion.h"
 #include "store/catalog/name.h"
 
 #include <inttypes.h>

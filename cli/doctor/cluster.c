@@ -89,14 +89,15 @@ static const json_t *answering_member(const json_t *cluster)
     return NULL;
 }
 
-/* This uses no problem of the verdict, because nodes of earlier versions report none for it. */
+/* This uses no problem of the health, because nodes of earlier versions report none for it. */
 bool cluster_is_joining(const json_t *cluster)
 {
     return json_member_string(json_object_get(cluster, "node"), "id") != NULL &&
            answering_member(cluster) == NULL;
 }
 
-/* --- the cluster's own list of problems (node/api/cluster/verdict.h) -------------------------- */
+/* --- the cluster's own list of problems (node/api/cluster/cluster_health.h)
+ * -------------------------- */
 
 static bool lists_problems(const json_t *cluster)
 {

@@ -33,14 +33,14 @@ struct trial {
 
 static void find_zones(const json_t *cluster, struct findings *out)
 {
-    const json_t *verdict = json_object_get(cluster, "can_lose_a_zone");
-    const char *why = cli_text(verdict, "why");
+    const json_t *health = json_object_get(cluster, "can_lose_a_zone");
+    const char *why = cli_text(health, "why");
 
-    if (json_is_true(json_object_get(verdict, "yes"))) {
+    if (json_is_true(json_object_get(health, "yes"))) {
         findings_add(out, FINDING_GOOD, "zones", "%s", why);
-    } else if (verdict != NULL) {
+    } else if (health != NULL) {
         findings_add(out, FINDING_SOON, "zones", "%s: %s",
-                     strcmp(cli_text(verdict, "answer"), "no") == 0
+                     strcmp(cli_text(health, "answer"), "no") == 0
                          ? "the cluster cannot lose a zone"
                          : "it is not known whether the cluster can lose a zone",
                      why);

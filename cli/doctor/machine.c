@@ -96,7 +96,7 @@ static bool find_node(const struct config *config, struct findings *out)
                      error == ERROR_BUSY ? "ports" : "node", "%s", why.text);
     } else if (check.warning.text[0] != '\0') {
         findings_add(out, FINDING_SOON, "node", "%s", check.warning.text);
-    } else if (check.verdict.is_running) {
+    } else if (check.data_state.is_running) {
         findings_add(out, FINDING_GOOD, "node", "a node is running in %s", config->data_dir);
     } else {
         findings_add(out, FINDING_GOOD, "node", "%s and its ports are ready for the node to start",
@@ -105,7 +105,7 @@ static bool find_node(const struct config *config, struct findings *out)
     if (check.advice.text[0] != '\0') {
         findings_fix(out, "%s.", check.advice.text);
     }
-    return check.verdict.state == DATA_MEMBER || check.verdict.is_running;
+    return check.data_state.kind == DATA_MEMBER || check.data_state.is_running;
 }
 
 /* --- certificates ----------------------------------------------------------------------------- */

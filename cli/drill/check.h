@@ -5,7 +5,7 @@
 #include <stdint.h>
 
 /* Checks that each tag behaved like a single register despite the faults. Pure: a history in, a
- * verdict out.
+ * result out.
  *
  * Two independent checks. The simple one finds errors that users would notice: a read that started
  * after a newer push was acknowledged, but still shows the replaced value (stale), or does so after

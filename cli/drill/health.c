@@ -206,12 +206,12 @@ enum error drill_wait_unreachable(const struct drill_setup *setup, uint32_t node
 
 static bool is_zone_safe(struct wait *wait, unsigned node, const json_t *view)
 {
-    const json_t *verdict = json_object_get(view, "can_lose_a_zone");
+    const json_t *health = json_object_get(view, "can_lose_a_zone");
 
     (void)node;
     snprintf(wait->what, sizeof wait->what, "%s",
-             cli_text_or(verdict, "why", "it reports no zones"));
-    return json_is_true(json_object_get(verdict, "yes"));
+             cli_text_or(health, "why", "it reports no zones"));
+    return json_is_true(json_object_get(health, "yes"));
 }
 
 enum error drill_wait_zone_safe(const struct drill_setup *setup, uint64_t timeout_ms,

@@ -346,7 +346,7 @@ static void add_standby(json_t *report, const struct drill_setup *setup)
     }
 }
 
-/* --- the verdict ------------------------------------------------------------------------------ */
+/* --- the result ------------------------------------------------------------------------------ */
 
 static void judge_limit(json_t *why, const json_t *report, const char *key, uint64_t limit,
                         const char *what, const char *unit)

@@ -46,7 +46,7 @@ static void gap_cell(struct cli_table *table, const json_t *ms)
     cli_table_cell(table, "%" JSON_INTEGER_FORMAT " ms", json_integer_value(ms));
 }
 
-static void verdict_cell(struct cli_table *table, const json_t *drill)
+static void result_cell(struct cli_table *table, const json_t *drill)
 {
     const char *passed = json_is_false(json_object_get(drill, "proven")) ? "unproven" : "passed";
 
@@ -95,7 +95,7 @@ static void print_list(const json_t *body)
         {"BY", "actor", .absent = "-", .is_minor = true},
         {"KINDS", .cell = kinds_cell, .is_minor = true},
         {"GAP", "write_gap_ms", gap_cell},
-        {"VERDICT", .cell = verdict_cell},
+        {"VERDICT", .cell = result_cell},
         {"SIGNATURE", "signature", .absent = "-"},
         {0},
     };

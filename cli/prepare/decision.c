@@ -218,7 +218,7 @@ static bool waits_for_rival(const struct prepare_facts *facts, struct prepare_de
 
 /* A damaged or reverted node joins again by itself, and one that is shut out has to start to learn
  * whether it still is. */
-static bool stops_for_verdict(const struct prepare_facts *facts, struct prepare_decision *out)
+static bool stops_for_data_state(const struct prepare_facts *facts, struct prepare_decision *out)
 {
     if (facts->data == DATA_CONTRADICTED) {
         return decide(
@@ -240,7 +240,7 @@ static bool decide_node(const struct prepare_facts *facts, struct prepare_decisi
     if (is_same(facts->volume_cluster, facts->recover_of)) {
         return decide_lost_node(facts, out);
     }
-    if (stops_for_verdict(facts, out)) {
+    if (stops_for_data_state(facts, out)) {
         return true;
     }
     if (facts->secret == SECRET_UNUSED || facts->secret == SECRET_UNKNOWN ||

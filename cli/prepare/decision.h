@@ -1,7 +1,7 @@
 #ifndef CLI_PREPARE_DECISION_H
 #define CLI_PREPARE_DECISION_H
 
-#include "node/cluster/data_verdict.h"
+#include "node/cluster/data_state.h"
 #include "node/cluster/discovery.h"
 
 #include <stdbool.h>
@@ -43,8 +43,8 @@ struct prepare_facts {
     bool has_backup;
 
     enum volume_state volume;
-    /* The verdict on the volume. */
-    enum data_state data;
+    /* The state on the volume. */
+    enum data_kind data;
     const char *finding;
     const char *volume_cluster;
     const char *replaces; /* The cluster that a new node's cluster replaces; "": it was founded. */

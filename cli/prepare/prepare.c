@@ -164,8 +164,8 @@ static enum error look(struct preparing *preparing, struct reason *why)
         return error;
     }
     facts->volume = preparing->volume.state;
-    facts->data = preparing->volume.verdict.state;
-    facts->finding = preparing->volume.verdict.finding.text;
+    facts->data = preparing->volume.data_state.kind;
+    facts->finding = preparing->volume.data_state.finding.text;
     facts->n_peers = 0;
     read_secret(preparing);
     prepare_decide(facts, decision);

@@ -119,7 +119,7 @@ static enum error read_note(const char *directory, struct volume *volume, struct
 
 static enum error read_node(const struct config *config, struct volume *out, struct reason *why)
 {
-    const struct node_identity identity = out->verdict.identity;
+    const struct node_identity identity = out->data_state.identity;
 
     if (strcmp(identity.name, config->name) != 0) {
         return fail(why, ERROR_FOREIGN,
@@ -150,26 +150,27 @@ static enum error check_parent(const char *directory, struct reason *why)
 
 enum error volume_read(const struct config *config, struct volume *out, struct reason *why)
 {
-    const struct data_verdict *verdict = &out->verdict;
+    const struct data_state *data_state = &out->data_state;
 
     *out = (struct volume){.state = VOLUME_EMPTY};
-    data_verdict_read(config->data_dir, &out->verdict);
-    if (data_verdict_has_member(verdict) && verdict->has_identity) {
+    data_state_read(config->data_dir, &out->data_state);
+    if (data_state_has_member(data_state) && data_state->has_identity) {
         return read_node(config, out, why);
     }
-    if (verdict->state == DATA_EMPTY) {
+    if (data_state->kind == DATA_EMPTY) {
         return check_parent(config->data_dir, why);
     }
-    if (verdict->state == DATA_RECOVERING) {
+    if (data_state->kind == DATA_RECOVERING) {
         out->state = VOLUME_RECOVERING;
-    } else if (verdict->state == DATA_RESTORING) {
+    } else if (data_state->kind == DATA_RESTORING) {
         out->state = VOLUME_RESTORING;
-    } else if (verdict->state == DATA_GIVEN_UP || verdict->error == ERROR_CORRUPT) {
+    } else if (data_state->kind == DATA_GIVEN_UP || data_state->error == ERROR_CORRUPT) {
         out->state = VOLUME_DAMAGED;
     } else {
-        return data_verdict_has_member(verdict)
-                   ? fail(why, verdict->error, "%.300s. " PREPARE_NEW_VOLUME, verdict->finding.text)
-                   : data_verdict_fail(verdict, config->file, why);
+        return data_state_has_member(data_state)
+                   ? fail(why, data_state->error, "%.300s. " PREPARE_NEW_VOLUME,
+                          data_state->finding.text)
+                   : data_state_fail(data_state, config->file, why);
     }
     return OK;
 }

@@ -3,7 +3,7 @@
 
 #include "base/error.h"
 #include "cli/prepare/decision.h"
-#include "node/cluster/data_verdict.h"
+#include "node/cluster/data_state.h"
 #include "node/cluster/init.h"
 
 /* The data directory as `caisson cluster prepare` sees it. Blocking.
@@ -19,7 +19,7 @@ struct config;
 /* The caller wipes it. */
 struct volume {
     enum volume_state state;
-    struct data_verdict verdict;
+    struct data_state data_state;
     char cluster[33];
     /* From the note of a new node. */
     char replaces[33];

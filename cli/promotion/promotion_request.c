@@ -121,7 +121,7 @@ static bool lacks_receipts(const json_t *promotion)
     return json_is_true(json_object_get(promotion, "receipts_pending"));
 }
 
-/* The gate that blocks an open promotion, or NULL. A scanner's verdict goes before others. */
+/* The gate that blocks an open promotion, or NULL. A scanner's result goes before others. */
 static const json_t *blocking_gate(const json_t *promotion)
 {
     const json_t *gates = json_object_get(promotion, "gates"), *first = NULL;
@@ -370,7 +370,7 @@ static int create(const struct cli_client *client, json_t *body, const char *key
     bool is_first = false;
     int code;
 
-    /* The rest of a short wait is spent here, where a scanner's verdict can end it early. */
+    /* The rest of a short wait is spent here, where a scanner's result can end it early. */
     if (*wait_ms > 0 && *wait_ms < SERVER_MS) {
         server_ms = 1000;
         json_object_set_new(body, "wait", json_integer(1));

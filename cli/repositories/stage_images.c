@@ -86,16 +86,16 @@ static void counts_cell(struct cli_table *table, const json_t *image)
     json_decref(parts);
 }
 
-static void verdict_cell(struct cli_table *table, const json_t *image)
+static void result_cell(struct cli_table *table, const json_t *image)
 {
-    const char *verdict = cli_text(image, "verdict");
-    bool has_warning = strcmp(verdict, "pass") == 0 &&
+    const char *result = cli_text(image, "verdict");
+    bool has_warning = strcmp(result, "pass") == 0 &&
                        json_array_size(json_object_get(image, "gates")) > 0;
 
     cli_table_cell(table, "%s",
-                   has_warning                         ? "warn"
-                   : strcmp(verdict, "unchecked") == 0 ? "-"
-                                                       : verdict);
+                   has_warning                        ? "warn"
+                   : strcmp(result, "unchecked") == 0 ? "-"
+                                                      : result);
 }
 
 /* Each id appears once. It is marked only if exceptions cover it in all of its packages. */
@@ -178,7 +178,7 @@ static void print_images(const json_t *document)
         {"IMAGE", NULL, name_cell},
         {"TAGS", "tags", cli_cell_words, .blank = "-", .is_minor = true},
         {"RUNS IN", "runs_in", cli_cell_words, .blank = "-", .is_minor = true},
-        {"GATES", NULL, verdict_cell},
+        {"GATES", NULL, result_cell},
         {"VULNERABILITIES", NULL, counts_cell},
         {0},
         {0},

@@ -433,7 +433,7 @@ static void ask_password(struct login *login)
 {
     struct directory_lookup *lookup = &login->lookup;
 
-    PRE(login->is_binding && login->vote.verdict == GUESS_NEW);
+    PRE(login->is_binding && login->vote.decision == GUESS_NEW);
     lookup->kind = LOOKUP_PASSWORD;
     lookup->until_ms = login->until_ms;
     lookup->password = login->check->credentials.password;
@@ -444,14 +444,14 @@ static void judged_cb(struct guess_vote *vote)
 {
     struct login *login = vote->data;
 
-    if (vote->verdict == GUESS_TOO_MANY && login->lookup.person.is_stamp_vague &&
+    if (vote->decision == GUESS_TOO_MANY && login->lookup.person.is_stamp_vague &&
         !login->is_first) { /* Strangers' wrong ones may have changed the stamp. */
         login->is_first = true;
         make_guess(login, STAMP_FIRST);
         lockout_guard_ask(login->logins->guard, login->check->worker, vote, judged_cb);
-    } else if (vote->verdict == GUESS_NEW) {
+    } else if (vote->decision == GUESS_NEW) {
         ask_password(login);
-    } else if (vote->verdict == GUESS_KNOWN) {
+    } else if (vote->decision == GUESS_KNOWN) {
         count(login, RESULT_WRONG);
         refuse(login);
     } else if (vote->tally.has_worked && counts_offline(login)) {
@@ -460,7 +460,7 @@ static void judged_cb(struct guess_vote *vote)
         finish(login, OK);
     } else {
         login->check->is_delayed = true;
-        login->check->is_person = vote->verdict == GUESS_TOO_MANY;
+        login->check->is_person = vote->decision == GUESS_TOO_MANY;
         login->check->retry_ms = vote->retry_ms;
         count(login, RESULT_TOO_MANY);
         finish(login, ERROR_BUSY);

@@ -181,9 +181,9 @@ static bool has_ended(const struct record *record, uint64_t vote)
     return false;
 }
 
-enum guess_verdict failed_attempts_judge(const struct failed_attempts *failed_attempts,
-                                         const struct guess *guess, unsigned most, uint64_t now_ms,
-                                         uint64_t *retry_ms)
+enum guess_decision failed_attempts_judge(const struct failed_attempts *failed_attempts,
+                                          const struct guess *guess, unsigned most, uint64_t now_ms,
+                                          uint64_t *retry_ms)
 {
     const struct record *record = find(failed_attempts, guess);
     bool was_right, is_asked = false, is_any_open = false;

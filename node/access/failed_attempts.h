@@ -36,10 +36,11 @@ struct failed_attempts;
 struct failed_attempts *failed_attempts_open(void);
 void failed_attempts_close(struct failed_attempts *failed_attempts);
 
-/* The verdict by this table alone. most: how many may be wrong, at most FAILED_ATTEMPTS_MAX + 1. */
-enum guess_verdict failed_attempts_judge(const struct failed_attempts *failed_attempts,
-                                         const struct guess *guess, unsigned most, uint64_t now_ms,
-                                         uint64_t *retry_ms);
+/* The decision by this table alone. most: how many may be wrong, at most FAILED_ATTEMPTS_MAX + 1.
+ */
+enum guess_decision failed_attempts_judge(const struct failed_attempts *failed_attempts,
+                                          const struct guess *guess, unsigned most, uint64_t now_ms,
+                                          uint64_t *retry_ms);
 /* Add the person's attempts to a tally. */
 void failed_attempts_tally(const struct failed_attempts *failed_attempts, const struct guess *guess,
                            uint64_t now_ms, struct guess_tally *tally);

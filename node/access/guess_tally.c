@@ -60,8 +60,8 @@ unsigned guess_share(size_t n_there, size_t n_members)
     return (unsigned)(FAILED_ATTEMPTS_MAX * n_there / n_members);
 }
 
-enum guess_verdict guess_tally_judge(const struct guess_tally *tally, size_t n_there,
-                                     size_t n_members, bool may_be_old, uint64_t *retry_ms)
+enum guess_decision guess_tally_judge(const struct guess_tally *tally, size_t n_there,
+                                      size_t n_members, bool may_be_old, uint64_t *retry_ms)
 {
     unsigned most = guess_share(n_there, n_members), n = 0, n_open = 0;
 

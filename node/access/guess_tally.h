@@ -17,7 +17,7 @@
 #define FAILED_ATTEMPTS_MAX 3u
 #define GUESS_TALLY_MAX     8u /* Above every limit, so further attempts would change nothing. */
 
-enum guess_verdict {
+enum guess_decision {
     GUESS_NEW,     /* Ask the directory. */
     GUESS_KNOWN,   /* The directory refused it. */
     GUESS_WAIT,    /* The directory is being asked: its answer decides. */
@@ -48,7 +48,7 @@ uint64_t guess_tally_refused(const struct guess_tally *tally, size_t i);
 unsigned guess_share(size_t n_there, size_t n_members);
 /* Never GUESS_KNOWN. may_be_old: the directory does not show whether the person's password has
  * changed, so one that worked may be wrong now. */
-enum guess_verdict guess_tally_judge(const struct guess_tally *tally, size_t n_there,
-                                     size_t n_members, bool may_be_old, uint64_t *retry_ms);
+enum guess_decision guess_tally_judge(const struct guess_tally *tally, size_t n_there,
+                                      size_t n_members, bool may_be_old, uint64_t *retry_ms);
 
 #endif

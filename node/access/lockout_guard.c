@@ -2,7 +2,7 @@
  *
  *   begin --> ask the next member --agrees, or is silent--> none left --> GUESS_NEW
  *     ^         |            |
- *     |     GUESS_WAIT       `--it refuses, or the tally is at the limit--> that verdict
+ *     |     GUESS_WAIT       `--it refuses, or the tally is at the limit--> that decision
  *     |         |
  *     `--pause--' (until the deadline)
  *
@@ -77,22 +77,22 @@ void lockout_guard_close(struct lockout_guard *guard)
 
 /* On GUESS_NEW, the guess counts from now on. The asking node applies the limit to its tally; those
  * of older versions (vote 0) leave that to each member. */
-static enum guess_verdict judge(struct lockout_guard *guard, const struct guess *guess,
-                                uint64_t vote, struct guess_tally *tally, uint64_t *retry_ms)
+static enum guess_decision judge(struct lockout_guard *guard, const struct guess *guess,
+                                 uint64_t vote, struct guess_tally *tally, uint64_t *retry_ms)
 {
-    enum guess_verdict verdict;
+    enum guess_decision decision;
     uint64_t now_ms;
 
     uv_mutex_lock(&guard->lock);
     now_ms = clock_monotonic_ms(); /* Read under the lock: not before the time of a stored guess. */
     failed_attempts_tally(guard->failed_attempts, guess, now_ms, tally);
-    verdict = failed_attempts_judge(guard->failed_attempts, guess,
-                                    FAILED_ATTEMPTS_MAX + (vote != 0), now_ms, retry_ms);
-    if (verdict == GUESS_NEW) {
+    decision = failed_attempts_judge(guard->failed_attempts, guess,
+                                     FAILED_ATTEMPTS_MAX + (vote != 0), now_ms, retry_ms);
+    if (decision == GUESS_NEW) {
         failed_attempts_add(guard->failed_attempts, guess, vote, false, now_ms);
     }
     uv_mutex_unlock(&guard->lock);
-    return verdict;
+    return decision;
 }
 
 static void record(struct lockout_guard *guard, const uint8_t pair[16],
@@ -253,25 +253,25 @@ static void pause_cb(uv_timer_t *timer)
     uv_close((uv_handle_t *)timer, paused_cb);
 }
 
-static void refuse(struct guess_vote *vote, enum guess_verdict verdict, uint64_t retry_ms)
+static void refuse(struct guess_vote *vote, enum guess_decision decision, uint64_t retry_ms)
 {
     uv_loop_t *loop = &vote->worker->loop;
-    bool is_recounted = verdict == GUESS_TOO_MANY && vote->tally.has_worked &&
+    bool is_recounted = decision == GUESS_TOO_MANY && vote->tally.has_worked &&
                         vote->n_recounts++ < RECOUNTS_MAX;
 
-    PRE(verdict != GUESS_NEW);
+    PRE(decision != GUESS_NEW);
     if (vote->is_counted) {
         lockout_guard_settle(vote, GOSSIP_GUESS_LOST);
     }
-    if ((verdict == GUESS_WAIT || is_recounted) && clock_monotonic_ms() < vote->until_ms) {
+    if ((decision == GUESS_WAIT || is_recounted) && clock_monotonic_ms() < vote->until_ms) {
         vote->pause.data = vote;
         CHECK(uv_timer_init(loop, &vote->pause) == 0);
         uv_update_time(loop);
         CHECK(uv_timer_start(&vote->pause, pause_cb, PAUSE_MS, 0) == 0);
         return;
     }
-    vote->verdict = verdict;
-    vote->retry_ms = verdict == GUESS_WAIT ? 1000 : retry_ms;
+    vote->decision = decision;
+    vote->retry_ms = decision == GUESS_WAIT ? 1000 : retry_ms;
     vote->cb(vote);
 }
 
@@ -281,7 +281,7 @@ static void ask_next(struct guess_vote *vote);
 static void begin(struct guess_vote *vote)
 {
     struct lockout_guard *guard = vote->guard;
-    enum guess_verdict verdict;
+    enum guess_decision decision;
     uint64_t now_ms, retry_ms;
 
     list_members(vote->worker, vote);
@@ -292,11 +292,11 @@ static void begin(struct guess_vote *vote)
     uv_mutex_lock(&guard->lock);
     now_ms = clock_monotonic_ms();
     failed_attempts_tally(guard->failed_attempts, &vote->guess, now_ms, &vote->tally);
-    verdict = failed_attempts_judge(guard->failed_attempts, &vote->guess, FAILED_ATTEMPTS_MAX,
-                                    now_ms, &retry_ms);
+    decision = failed_attempts_judge(guard->failed_attempts, &vote->guess, FAILED_ATTEMPTS_MAX,
+                                     now_ms, &retry_ms);
     uv_mutex_unlock(&guard->lock);
-    if (verdict == GUESS_KNOWN) {
-        refuse(vote, verdict, retry_ms);
+    if (decision == GUESS_KNOWN) {
+        refuse(vote, decision, retry_ms);
     } else {
         ask_next(vote);
     }
@@ -322,11 +322,11 @@ static void answered_cb(struct peer_request *request, enum error error, const st
         refuse(vote, GUESS_WAIT, 0);
         return;
     }
-    for (int verdict = GUESS_KNOWN; error == OK && verdict <= GUESS_TOO_MANY; verdict++) {
-        if (peer_status(request) == statuses[verdict]) {
+    for (int decision = GUESS_KNOWN; error == OK && decision <= GUESS_TOO_MANY; decision++) {
+        if (peer_status(request) == statuses[decision]) {
             (void)!bytes_to_uint(bytes_of_string(peer_answer_header(request, "Retry-After")),
                                  &seconds);
-            refuse(vote, (enum guess_verdict)verdict, seconds * 1000);
+            refuse(vote, (enum guess_decision)decision, seconds * 1000);
             return;
         }
     }
@@ -358,12 +358,12 @@ static void ask_next(struct guess_vote *vote)
     PRE(vote->n_failed <= vote->at && vote->at <= vote->n_listed);
     for (;;) {
         uint64_t member, retry_ms;
-        enum guess_verdict verdict =
+        enum guess_decision decision =
             guess_tally_judge(&vote->tally, vote->n_listed - vote->n_failed, vote->n_members,
                               vote->may_be_old, &retry_ms);
 
-        if (verdict != GUESS_NEW) {
-            refuse(vote, verdict, retry_ms);
+        if (decision != GUESS_NEW) {
+            refuse(vote, decision, retry_ms);
             return;
         }
         if (vote->at == vote->n_listed) {
@@ -371,9 +371,9 @@ static void ask_next(struct guess_vote *vote)
         }
         member = vote->members[vote->at++];
         if (member == vote->self) {
-            verdict = judge(vote->guard, &vote->guess, vote->id, &vote->tally, &retry_ms);
-            if (verdict != GUESS_NEW) {
-                refuse(vote, verdict, retry_ms);
+            decision = judge(vote->guard, &vote->guess, vote->id, &vote->tally, &retry_ms);
+            if (decision != GUESS_NEW) {
+                refuse(vote, decision, retry_ms);
                 return;
             }
             vote->is_counted = true;
@@ -384,7 +384,7 @@ static void ask_next(struct guess_vote *vote)
             return;
         }
     }
-    vote->verdict = GUESS_NEW;
+    vote->decision = GUESS_NEW;
     vote->cb(vote);
 }
 

@@ -43,8 +43,8 @@ struct guess_vote {
     uint64_t until_ms; /* Deadline on the monotonic clock for waiting on other guesses. */
     bool may_be_old;   /* See guess_tally_judge(). */
     /* For the callback. GUESS_NEW: the guess counts until lockout_guard_settle(). */
-    enum guess_verdict verdict;
-    uint64_t retry_ms;        /* Set unless verdict is GUESS_NEW or GUESS_KNOWN. */
+    enum guess_decision decision;
+    uint64_t retry_ms;        /* Set unless decision is GUESS_NEW or GUESS_KNOWN. */
     struct guess_tally tally; /* What the members reported. */
     /* Private. */
     struct lockout_guard *guard;
@@ -52,7 +52,7 @@ struct guess_vote {
     uint64_t id;                       /* The id of this round; never 0. */
     uint64_t self, members[PEERS_MAX]; /* Those that are not silent. */
     size_t n_members, n_listed;        /* In the cluster; in members. */
-    size_t at, n_failed;               /* The next one to ask; those that gave no verdict. */
+    size_t at, n_failed;               /* The next one to ask; those that gave no decision. */
     unsigned n_recounts;
     bool is_counted; /* A member may count this round. */
     struct peer_request request;

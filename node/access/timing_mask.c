@@ -107,7 +107,7 @@ static enum error judge(struct timing_mask *timing_mask, struct login_check *che
                         enum error error)
 {
     unsigned most = lockout_guard_limit(check->worker);
-    enum guess_verdict verdict;
+    enum guess_decision decision;
     struct buffer name;
     struct guess guess;
     uint64_t now_ms, retry_ms;
@@ -119,22 +119,22 @@ static enum error judge(struct timing_mask *timing_mask, struct login_check *che
     buffer_release(&name);
     uv_mutex_lock(&timing_mask->lock);
     now_ms = clock_monotonic_ms(); /* Read under the lock: not before the time of a stored guess. */
-    verdict = failed_attempts_judge(timing_mask->names, &guess, most, now_ms, &retry_ms);
-    if (verdict == GUESS_NEW) {
+    decision = failed_attempts_judge(timing_mask->names, &guess, most, now_ms, &retry_ms);
+    if (decision == GUESS_NEW) {
         failed_attempts_add(timing_mask->names, &guess, 0, true, now_ms);
     }
     uv_mutex_unlock(&timing_mask->lock);
-    if (verdict == GUESS_NEW) {
+    if (decision == GUESS_NEW) {
         tell(check, &guess);
     }
-    CHECK(verdict != GUESS_WAIT); /* This table has no open attempts. */
-    if (verdict == GUESS_KNOWN) {
+    CHECK(decision != GUESS_WAIT); /* This table has no open attempts. */
+    if (decision == GUESS_KNOWN) {
         return ERROR_UNAUTHORIZED; /* As before, even if the password was not checked again. */
     }
     /* All nodes together count the passwords of a person (node/access/lockout_guard.h). If this
      * node has not heard of them yet, it would still refuse a name that does not exist, so it
      * refuses both. */
-    if (verdict == GUESS_NEW) {
+    if (decision == GUESS_NEW) {
         return check->is_person ? ERROR_UNAUTHORIZED : error;
     }
     check->is_delayed = true;

@@ -12,7 +12,7 @@
  *          ^------ it fails ------ ask again <-- wait <--no--'
  *
  * An object that was wrong once is checked: it is read as a whole, and may be wrong again. If a
- * request fails before there is a verdict, the check is repeated a few times.
+ * request fails before there is a result, the check is repeated a few times.
  *
  * The log is always told. Only the new objects for lost ones are paced (OBJECT_WANTED_FOR_EACH). */
 
@@ -62,7 +62,7 @@ struct loss {
     struct fault_streak streak;
     bool has_asked; /* The fault of a streak must also show in a request of this file. */
     bool is_silent; /* The last request got no answer. */
-    /* The object was wrong, so the end of this needs a verdict. */
+    /* The object was wrong, so the end of this needs a result. */
     bool was_wrong;
     unsigned n_rechecks;
     /* The next fields belong to a check of the object. */
@@ -103,7 +103,7 @@ static void loss_over(struct loss *loss)
 }
 
 /* A request has failed, or has succeeded without showing that the content is right. */
-static void end_without_verdict(struct loss *loss)
+static void end_without_result(struct loss *loss)
 {
     if (!loss->was_wrong || loss->n_rechecks == RECHECKS_MAX ||
         periodic_is_closing(&loss->reads->downloads->job)) {
@@ -122,7 +122,7 @@ static void proposed_cb(struct control_propose *propose, enum error error,
     char digest[DIGEST_TEXT_MAX];
 
     if (error != OK) {
-        end_without_verdict(loss);
+        end_without_result(loss);
         return;
     }
     if (result->error == OK) {
@@ -177,7 +177,7 @@ static void asked_cb(struct s3_request *request, enum error error, const struct 
                                 uv_now(&loss->reads->home->loop))) {
         read_owner(loss);
     } else {
-        end_without_verdict(loss);
+        end_without_result(loss);
     }
 }
 
@@ -218,7 +218,7 @@ static void owner_cb(struct owner_wait *wait, enum bucket_owner owner)
         (owner == BUCKET_OWNER_OTHER && !catalog_owns_bucket(&txn) && owner_is_named(home->bucket));
     catalog_read_end(&txn);
     if (owner == BUCKET_OWNER_UNKNOWN) {
-        end_without_verdict(loss);
+        end_without_result(loss);
     } else if (!is_expected || loss->moves != home->bucket->moves) {
         loss_over(loss);
     } else if (loss->kind == LOSS_MISSING || (loss->kind == LOSS_UNREADABLE && !loss->has_asked)) {

@@ -74,7 +74,7 @@ static void probe_sums(struct survey *survey)
     get(survey, key, 0, 1, &events);
 }
 
-/* --- verdicts --------------------------------------------------------------------------------- */
+/* --- results --------------------------------------------------------------------------------- */
 
 static void go_on(struct survey *survey, enum survey_class class)
 {

@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-/* A member that must not vote again (node/cluster/data_verdict.h) is given up, and its node returns
+/* A member that must not vote again (node/cluster/data_state.h) is given up, and its node returns
  * as a new member (docs/decisions/0025). Its old files are put aside
  * (node/cluster/member_parts.h). Its blobs stay in place, since each is checked before it counts.
  * Blocking. The caller has locked the directory, and calls in this order:

@@ -14,7 +14,7 @@
 #include "base/tls/tls_names.h"
 #include "node/cluster/damaged_member.h"
 #include "node/cluster/data_path.h"
-#include "node/cluster/data_verdict.h"
+#include "node/cluster/data_state.h"
 #include "node/cluster/file_modes.h"
 #include "node/cluster/tls_identity.h"
 
@@ -279,13 +279,14 @@ enum error cluster_files_lock(struct cluster_files *files, struct reason *why)
 static enum error judge_place(const struct cluster_files *files, bool *is_vacant,
                               struct reason *why)
 {
-    struct data_verdict verdict;
+    struct data_state data_state;
 
-    data_verdict_read(files->directory, &verdict);
-    *is_vacant = data_verdict_is_vacant(&verdict);
-    return files->gives_up && (data_verdict_has_member(&verdict) || verdict.state == DATA_RESTORING)
+    data_state_read(files->directory, &data_state);
+    *is_vacant = data_state_is_vacant(&data_state);
+    return files->gives_up &&
+                   (data_state_has_member(&data_state) || data_state.kind == DATA_RESTORING)
                ? OK
-               : data_verdict_check_vacant(&verdict, "", why);
+               : data_state_check_vacant(&data_state, "", why);
 }
 
 enum error cluster_files_check_place(const struct cluster_files *files, struct reason *why)

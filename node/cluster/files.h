@@ -86,7 +86,7 @@ bool cluster_files_given_up(const char *directory, struct node_identity *out);
  * cluster_files_open(). */
 enum error cluster_files_check_tls(const char *directory, const struct node_identity *identity,
                                    struct reason *why) MUST_USE;
-/* Takes the lock and reads all files. node/cluster/data_verdict.h says whether the member is
+/* Takes the lock and reads all files. node/cluster/data_state.h says whether the member is
  * usable. Call cluster_files_release() afterwards, even after one of
  * these errors:
  * - ERROR_NOT_FOUND: the directory contains no member.
@@ -97,7 +97,7 @@ enum error cluster_files_check_tls(const char *directory, const struct node_iden
 enum error cluster_files_open(const char *directory, struct cluster_files *out,
                               struct reason *why) MUST_USE;
 /* Checks that a new member may be created in files->directory, and changes nothing. Errors are
- * those of data_verdict_check_vacant(). */
+ * those of data_state_check_vacant(). */
 enum error cluster_files_check_place(const struct cluster_files *files,
                                      struct reason *why) MUST_USE;
 /* Create the directory if necessary, and take its lock. */

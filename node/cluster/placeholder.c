@@ -11,7 +11,7 @@
 #include "base/tls/tls_authority.h"
 #include "base/tls/tls_context.h"
 #include "node/cluster/data_path.h"
-#include "node/cluster/data_verdict.h"
+#include "node/cluster/data_state.h"
 #include "node/cluster/discovery.h"
 #include "node/cluster/fence_notice.h"
 #include "node/cluster/files.h"
@@ -111,13 +111,13 @@ static json_t *fenced(struct placeholder *placeholder)
 /* Peers found a new cluster if all are empty: a damaged node must not say that it is. */
 static json_t *state_of(const struct config *config)
 {
-    struct data_verdict verdict = {.state = DATA_MEMBER};
+    struct data_state data_state = {.kind = DATA_MEMBER};
 
-    /* The verdict on a member would try its lock, which this process may be about to take. */
+    /* Reading the state of a member would try its lock, which this process may be about to take. */
     if (!data_path_exists(config->data_dir, IDENTITY_FILE)) {
-        data_verdict_read(config->data_dir, &verdict);
+        data_state_read(config->data_dir, &data_state);
     }
-    return json_pack("{s:s, s:s}", "state", verdict.state == DATA_EMPTY ? "empty" : "stopped",
+    return json_pack("{s:s, s:s}", "state", data_state.kind == DATA_EMPTY ? "empty" : "stopped",
                      "name", config->name);
 }
 

@@ -17,7 +17,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/random.h"
-#include "node/cluster/data_verdict.h"
+#include "node/cluster/data_state.h"
 #include "node/cluster/fence_notice.h"
 #include "node/cluster/files.h"
 #include "node/cluster/init.h"
@@ -61,8 +61,8 @@ struct recover {
     struct cluster_recovery *recovery;
     const char *directory;
     struct node_identity old;
-    const struct data_verdict *verdict; /* On the old member; NULL if it only follows a plan. */
-    struct cluster_files files;         /* The new member's files, in recovery/. */
+    const struct data_state *data_state; /* On the old member; NULL if it only follows a plan. */
+    struct cluster_files files;          /* The new member's files, in recovery/. */
     struct buffer ca_key;
     struct join_token token;
     struct buffer notice; /* Empty if the old members are not to be fenced. */
@@ -244,14 +244,14 @@ static enum error ask_others(struct recover *recover, struct reason *why)
 
     recover->survey = (struct recover_survey){.directory = recover->directory,
                                               .self = &recover->old,
-                                              .verdict = recover->verdict,
+                                              .data_state = recover->data_state,
                                               .state = end_of(&recover->surviving),
                                               .before = recovery->before};
     catalog_read(recover->catalog, &txn);
     recover_survey_run(&recover->survey, &txn);
     catalog_read_end(&txn);
     if (is_alone(&recover->surviving) && !recover->survey.has_successor &&
-        recover->verdict->state == DATA_MEMBER) {
+        recover->data_state->kind == DATA_MEMBER) {
         return fail(
             why, ERROR_EXISTS,
             "%s is the only node of its cluster that votes, so it needs no recovery: start it",
@@ -512,12 +512,12 @@ static void release(struct recover *recover)
 }
 
 /* make fills recovery/ with the new member's files. */
-static enum error begin(struct cluster_recovery *recovery, const struct data_verdict *verdict,
+static enum error begin(struct cluster_recovery *recovery, const struct data_state *data_state,
                         enum error (*make)(struct recover *recover, struct reason *why),
                         struct reason *why)
 {
     struct recover recover = {
-        .recovery = recovery, .directory = recovery->directory, .verdict = verdict};
+        .recovery = recovery, .directory = recovery->directory, .data_state = data_state};
     struct reason inner = {""};
     enum error error = cluster_files_identity(recovery->directory, &recover.old, why);
 
@@ -562,32 +562,33 @@ static enum error go_on(struct cluster_recovery *recovery, struct reason *why)
 }
 
 /* A recovery needs no key or certificate, so it does not matter what is wrong with them. */
-static enum error check_has_member(const struct data_verdict *verdict, struct reason *why)
+static enum error check_has_member(const struct data_state *data_state, struct reason *why)
 {
-    if (data_verdict_is_vacant(verdict)) {
-        return fail(why, ERROR_NOT_FOUND, "%s: there is nothing to recover", verdict->finding.text);
+    if (data_state_is_vacant(data_state)) {
+        return fail(why, ERROR_NOT_FOUND, "%s: there is nothing to recover",
+                    data_state->finding.text);
     }
-    if (verdict->state == DATA_UNKNOWN && verdict->error == ERROR_FOREIGN) {
-        /* The verdict's advice is for new nodes. */
+    if (data_state->kind == DATA_UNKNOWN && data_state->error == ERROR_FOREIGN) {
+        /* The state's advice is for new nodes. */
         return fail(why, ERROR_FOREIGN,
                     "%s has no node.json: it is not the data directory of a node",
-                    verdict->directory);
+                    data_state->directory);
     }
-    if (verdict->state == DATA_DAMAGED && !verdict->has_identity) {
+    if (data_state->kind == DATA_DAMAGED && !data_state->has_identity) {
         return fail(
-            why, verdict->error,
+            why, data_state->error,
             "%.300s. A recovery needs that file. Without it, bring this node back with `caisson "
             "cluster join --keep-content`, recover another node, or restore a backup",
-            verdict->finding.text);
+            data_state->finding.text);
     }
-    return verdict->has_identity || verdict->state == DATA_RECOVERING
+    return data_state->has_identity || data_state->kind == DATA_RECOVERING
                ? OK
-               : data_verdict_fail(verdict, "", why);
+               : data_state_fail(data_state, "", why);
 }
 
 enum error cluster_recover(struct cluster_recovery *recovery, struct reason *why)
 {
-    struct data_verdict verdict;
+    struct data_state data_state;
     enum error error;
     int lock = -1;
 
@@ -598,13 +599,13 @@ enum error cluster_recover(struct cluster_recovery *recovery, struct reason *why
     if (strlen(recovery->directory) > DIRECTORY_MAX) {
         return fail(why, ERROR_INVALID, "the path of the data directory is too long");
     }
-    data_verdict_read(recovery->directory, &verdict);
-    error = check_has_member(&verdict, why);
+    data_state_read(recovery->directory, &data_state);
+    error = check_has_member(&data_state, why);
     error = error != OK ? error : durable_lock(recovery->directory, &lock, why);
     if (error == OK) { /* Another process may have finished it meanwhile. */
         error = recovery_is_interrupted(recovery->directory)
                     ? go_on(recovery, why)
-                    : begin(recovery, &verdict, make_all, why);
+                    : begin(recovery, &data_state, make_all, why);
     }
     if (lock >= 0) {
         close(lock);

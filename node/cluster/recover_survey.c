@@ -1,7 +1,7 @@
 #include "node/cluster/recover_survey.h"
 
 #include "base/json.h"
-#include "node/cluster/data_verdict.h"
+#include "node/cluster/data_state.h"
 #include "node/cluster/fence_notice.h"
 #include "node/cluster/files.h"
 #include "node/cluster/tls_identity.h"
@@ -47,10 +47,10 @@ static json_t *find_successor(const struct recover_survey *survey, const struct 
 }
 
 /* The members that know better may be stopped now. */
-static bool is_left_behind(const struct data_verdict *verdict)
+static bool is_left_behind(const struct data_state *data_state)
 {
-    return verdict->state == DATA_DELETED || verdict->state == DATA_REVERTED ||
-           verdict->state == DATA_SHUT_OUT;
+    return data_state->kind == DATA_DELETED || data_state->kind == DATA_REVERTED ||
+           data_state->kind == DATA_SHUT_OUT;
 }
 
 /* objection is the refusal without the advice to use --force. */
@@ -88,11 +88,11 @@ static void judge(struct recover_survey *survey, const struct member_call *other
     } else if (newer != NULL) {
         survey_describe_newer(newer, survey->self->name, &survey->state, survey->before, objection);
         (void)survey_refuse_newer(objection, &survey->refusal);
-    } else if (is_left_behind(survey->verdict)) {
+    } else if (is_left_behind(survey->data_state)) {
         (void)fail(objection, ERROR_CONFLICT,
                    "%.250s. The cluster went on without this state, so another node has newer "
                    "changes",
-                   survey->verdict->finding.text);
+                   survey->data_state->finding.text);
         (void)fail(&survey->refusal, ERROR_CONFLICT,
                    "%.350s. Recover that node, or join its cluster with `caisson cluster join "
                    "--keep-content`. If it is lost, use --force",

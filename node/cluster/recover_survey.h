@@ -13,13 +13,13 @@
  *    "objection"                    what speaks against the recovery, or null} */
 
 struct catalog_txn;
-struct data_verdict;
+struct data_state;
 struct node_identity;
 
 struct recover_survey {
     const char *directory;
     const struct node_identity *self; /* In the old cluster. */
-    const struct data_verdict *verdict;
+    const struct data_state *data_state;
     struct log_end state; /* The end of this member's whole log. */
     uint64_t before;      /* As for survey_is_newer(). */
     /* The results. */

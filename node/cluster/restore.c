@@ -9,7 +9,7 @@
 #include "base/memory.h"
 #include "node/cluster/damaged_member.h"
 #include "node/cluster/data_path.h"
-#include "node/cluster/data_verdict.h"
+#include "node/cluster/data_state.h"
 #include "node/cluster/init.h"
 #include "node/core/control/catalog_machine.h"
 #include "node/core/control/level_file.h"
@@ -70,11 +70,11 @@ static enum error empty(const struct cluster_restore *restore, const char *name,
 
 enum error cluster_restore_check_directory(const char *directory, struct reason *why)
 {
-    struct data_verdict verdict;
+    struct data_state data_state;
     enum error error;
 
-    data_verdict_read(directory, &verdict);
-    error = verdict.state == DATA_RESTORING ? OK : data_verdict_check_vacant(&verdict, "", why);
+    data_state_read(directory, &data_state);
+    error = data_state.kind == DATA_RESTORING ? OK : data_state_check_vacant(&data_state, "", why);
     return error != ERROR_EXISTS
                ? error
                : fail(why, error, "%s already contains a node: restore into an empty directory",

@@ -6,7 +6,7 @@
 #include "node/core/control/control.h"
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
-#include "promotion/retention/verdict.h"
+#include "promotion/retention/deletion.h"
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
@@ -62,7 +62,7 @@ static bool may_be_deleted(struct catalog_txn *txn, struct bytes repository,
     struct deletion deletion = {
         .txn = txn, .deleter = DELETER_UNTAGGED, .mode = DELETION_APPLIED, .now_ms = by_ms};
     enum keep_reason reason =
-        deletion_verdict(&deletion, repository, BYTES_NONE, digest, NULL).reason;
+        deletion_decide(&deletion, repository, BYTES_NONE, digest, NULL).reason;
 
     deletion_release(&deletion);
     if (reason == KEEP_REASON_UNDO || reason == KEEP_REASON_GRACE) {

@@ -245,8 +245,8 @@ static void add_findings(struct pull_check *check, struct catalog_txn *txn,
  * plan, the first proposal stores it and the second commits it. */
 static bool may_commit(struct catalog_txn *txn, const struct evaluation *evaluation)
 {
-    return evaluation->verdict == VERDICT_READY || evaluation->is_unconfirmed ||
-           (evaluation->verdict == VERDICT_CHANGED && catalog_level(txn) < LEVEL_8);
+    return evaluation->result == EVALUATION_READY || evaluation->is_unconfirmed ||
+           (evaluation->result == EVALUATION_CHANGED && catalog_level(txn) < LEVEL_8);
 }
 
 static const char *note_code(const struct pull_check *check)

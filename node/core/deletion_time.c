@@ -3,7 +3,7 @@
 #include "base/clock.h"
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
-#include "promotion/retention/verdict.h"
+#include "promotion/retention/deletion.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/table.h"
 

@@ -23,7 +23,7 @@
 #include "node/core/peers/peers.h"
 #include "node/core/worker.h"
 #include "node/remotes/private.h"
-#include "promotion/retention/verdict.h"
+#include "promotion/retention/deletion.h"
 #include "raft/consensus.h"
 #include "store/blobs/blob_store.h"
 #include "store/catalog/cached/evictions.h"
@@ -111,7 +111,7 @@ static uint64_t content_wanted(const struct evictor *evictor, uint64_t cached, s
 
 static bool may_age_out(void *data, struct bytes repository, const struct digest *digest)
 {
-    return deletion_verdict(data, repository, BYTES_NONE, digest, NULL).reason == KEEP_REASON_NONE;
+    return deletion_decide(data, repository, BYTES_NONE, digest, NULL).reason == KEEP_REASON_NONE;
 }
 
 /* Choose images by the settings of each remote. Returns the bytes that all of them could free,

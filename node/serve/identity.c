@@ -5,7 +5,7 @@
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
-#include "node/cluster/data_verdict.h"
+#include "node/cluster/data_state.h"
 #include "node/cluster/files.h"
 #include "node/cluster/init.h"
 #include "node/cluster/join.h"
@@ -113,11 +113,11 @@ static enum error join_vacant(const struct config *config, struct cluster_files 
     return error;
 }
 
-static enum error start_by_joining(const struct config *given, const struct data_verdict *verdict,
+static enum error start_by_joining(const struct config *given, const struct data_state *data_state,
                                    struct cluster_files *files, struct reason *why)
 {
-    const struct node_identity *old = verdict->has_identity ? &verdict->identity : NULL;
-    bool gives_up = data_verdict_has_member(verdict);
+    const struct node_identity *old = data_state->has_identity ? &data_state->identity : NULL;
+    bool gives_up = data_state_has_member(data_state);
     const struct join_options options = {
         .token = given->join_token[0] != '\0' ? given->join_token : NULL,
         .secret_file = given->join_secret_file,
@@ -165,11 +165,12 @@ static enum error start_by_init(struct cluster_files *files, struct reason *why)
 
 /* --- members ---------------------------------------------------------------------------------- */
 
-enum error cluster_check_name(const struct config *config, const struct data_verdict *verdict,
+enum error cluster_check_name(const struct config *config, const struct data_state *data_state,
                               struct reason *why)
 {
-    if (!data_verdict_has_member(verdict) || !verdict->has_identity || config->name[0] == '\0' ||
-        strcmp(config->name, verdict->identity.name) == 0 || verdict->state == DATA_CLONED) {
+    if (!data_state_has_member(data_state) || !data_state->has_identity ||
+        config->name[0] == '\0' || strcmp(config->name, data_state->identity.name) == 0 ||
+        data_state->kind == DATA_CLONED) {
         return OK;
     }
     return fail(why, ERROR_FOREIGN,
@@ -177,27 +178,27 @@ enum error cluster_check_name(const struct config *config, const struct data_ver
                 "node's directory, correct `name` or `data_dir`. Otherwise its " IDENTITY_FILE
                 " is damaged: correct the name there, or replace the node with `caisson cluster "
                 "join --force`",
-                config->data_dir, verdict->identity.name, config->name);
+                config->data_dir, data_state->identity.name, config->name);
 }
 
-bool cluster_joins_again(const struct config *config, const struct data_verdict *verdict)
+bool cluster_joins_again(const struct config *config, const struct data_state *data_state)
 {
-    return verdict->error == ERROR_CORRUPT && config->join_peers.n > 0;
+    return data_state->error == ERROR_CORRUPT && config->join_peers.n > 0;
 }
 
 enum error cluster_start_again(const struct config *config, struct cluster_files *files,
-                               const struct data_verdict *verdict, struct reason *why)
+                               const struct data_state *data_state, struct reason *why)
 {
     struct reason inner = {""};
 
-    if (cluster_joins_again(config, verdict)) {
-        LOG_ERROR("%s", verdict->finding.text);
-        if (start_by_joining(config, verdict, files, &inner) == OK) {
+    if (cluster_joins_again(config, data_state)) {
+        LOG_ERROR("%s", data_state->finding.text);
+        if (start_by_joining(config, data_state, files, &inner) == OK) {
             return OK;
         }
         LOG_ERROR("this node could not join again: %s", inner.text);
     }
-    return data_verdict_fail(verdict, config->file, why);
+    return data_state_fail(data_state, config->file, why);
 }
 
 /* The node may run even if this file cannot be updated, for instance on a full disk. */
@@ -222,75 +223,75 @@ static void settle_addresses(const struct config *config, struct cluster_files *
     }
 }
 
-/* Corrects the verdict on a member whose files are open. */
+/* Corrects the state on a member whose files are open. */
 static void ask_network(const struct config *config, const struct cluster_files *files,
-                        struct data_verdict *verdict)
+                        struct data_state *data_state)
 {
     struct reason why;
 
-    if (verdict->state == DATA_MEMBER) {
-        member_probe_if_moved(verdict);
+    if (data_state->kind == DATA_MEMBER) {
+        member_probe_if_moved(data_state);
     }
-    if (verdict->state == DATA_CLONED) {
-        if (exclusion_store(config->data_dir, EXCLUSION_CLONED, verdict->finding.text, &why) !=
+    if (data_state->kind == DATA_CLONED) {
+        if (exclusion_store(config->data_dir, EXCLUSION_CLONED, data_state->finding.text, &why) !=
             OK) {
             LOG_WARN("this node cannot record that it is a copy: %s", why.text);
         }
     } else if (successor_is_absent(files, config->join_peers.items, config->join_peers.n)) {
-        verdict->state = DATA_DELETED;
-        verdict->is_provisional = false;
-        verdict->error = fail(
-            &verdict->finding, ERROR_CORRUPT,
+        data_state->kind = DATA_DELETED;
+        data_state->is_provisional = false;
+        data_state->error = fail(
+            &data_state->finding, ERROR_CORRUPT,
             "the node in %s was replaced by another node at the same address, probably because "
             "it was started without this volume. That start left files under the mount point",
             config->data_dir);
     }
 }
 
-static bool may_start(const struct data_verdict *verdict)
+static bool may_start(const struct data_state *data_state)
 {
-    return verdict->state == DATA_MEMBER || verdict->is_provisional;
+    return data_state->kind == DATA_MEMBER || data_state->is_provisional;
 }
 
-static enum error start_member(const struct config *config, struct data_verdict *verdict,
+static enum error start_member(const struct config *config, struct data_state *data_state,
                                struct cluster_files *files, struct reason *why)
 {
-    enum error error = cluster_check_name(config, verdict, why);
+    enum error error = cluster_check_name(config, data_state, why);
 
     /* A deleted member may have a successor that it can take over from. */
     if (error == OK &&
-        (may_start(verdict) || (verdict->state == DATA_DELETED && config->join_peers.n > 0))) {
+        (may_start(data_state) || (data_state->kind == DATA_DELETED && config->join_peers.n > 0))) {
         error = cluster_files_open(config->data_dir, files, why);
         if (error == OK) {
-            ask_network(config, files, verdict);
+            ask_network(config, files, data_state);
         }
     }
     if (error != OK) {
         return error;
     }
-    if (may_start(verdict)) {
+    if (may_start(data_state)) {
         settle_addresses(config, files);
         return OK;
     }
     cluster_files_release(files);
-    return cluster_start_again(config, files, verdict, why);
+    return cluster_start_again(config, files, data_state, why);
 }
 
 enum error cluster_start(const struct config *config, struct cluster_files *files,
                          struct reason *why)
 {
-    struct data_verdict verdict;
+    struct data_state data_state;
 
     cluster_files_of(config, files);
-    data_verdict_read(config->data_dir, &verdict);
-    if (data_verdict_has_member(&verdict)) {
-        return start_member(config, &verdict, files, why);
+    data_state_read(config->data_dir, &data_state);
+    if (data_state_has_member(&data_state)) {
+        return start_member(config, &data_state, files, why);
     }
-    if (data_verdict_is_vacant(&verdict) && config->join_peers.n > 0) {
-        return start_by_joining(config, &verdict, files, why);
+    if (data_state_is_vacant(&data_state) && config->join_peers.n > 0) {
+        return start_by_joining(config, &data_state, files, why);
     }
-    if (data_verdict_is_vacant(&verdict) && config->may_init) {
+    if (data_state_is_vacant(&data_state) && config->may_init) {
         return start_by_init(files, why);
     }
-    return data_verdict_fail(&verdict, config->file, why);
+    return data_state_fail(&data_state, config->file, why);
 }

@@ -8,7 +8,7 @@
 #include "base/memory.h"
 #include "base/tls/tls.h"
 #include "base/tls/tls_context.h"
-#include "node/cluster/data_verdict.h"
+#include "node/cluster/data_state.h"
 #include "node/cluster/files.h"
 #include "node/cluster/tls_identity.h"
 #include "node/cluster/zone_file.h"
@@ -175,10 +175,10 @@ static bool log_is_retired(void *data, uint64_t id)
 static void log_advise(void *data, enum exclusion kind, struct reason *out)
 {
     const struct config *config = ((const struct node *)data)->config;
-    struct data_verdict verdict = {.directory = config->data_dir};
+    struct data_state data_state = {.directory = config->data_dir};
 
-    data_verdict_exclude(&verdict, kind, "");
-    data_verdict_advise(&verdict, config->file, out);
+    data_state_exclude(&data_state, kind, "");
+    data_state_advise(&data_state, config->file, out);
 }
 
 /* The log is damaged: let the node join again as a new member. Since files are open and threads
@@ -186,11 +186,12 @@ static void log_advise(void *data, enum exclusion kind, struct reason *out)
  * failure. */
 static enum error begin_again(struct node *node, struct reason *why)
 {
-    struct data_verdict verdict = {.directory = node->config->data_dir};
+    struct data_state data_state = {.directory = node->config->data_dir};
     enum error error;
 
-    data_verdict_exclude(&verdict, EXCLUSION_DAMAGED, why->text);
-    if (exclusion_store(verdict.directory, EXCLUSION_DAMAGED, verdict.finding.text, why) != OK) {
+    data_state_exclude(&data_state, EXCLUSION_DAMAGED, why->text);
+    if (exclusion_store(data_state.directory, EXCLUSION_DAMAGED, data_state.finding.text, why) !=
+        OK) {
         LOG_WARN("this node cannot record its damage: %s", why->text);
     }
     /* If a damaged log prevents a node from starting, the node still closes its catalog cleanly. If
@@ -200,7 +201,7 @@ static enum error begin_again(struct node *node, struct reason *why)
     catalog_close(node->catalog);
     node->catalog = NULL;
     cluster_files_release(node->files);
-    error = cluster_start_again(node->config, node->files, &verdict, why);
+    error = cluster_start_again(node->config, node->files, &data_state, why);
     return error == OK ? process_reexec(why) : error;
 }
 

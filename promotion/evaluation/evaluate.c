@@ -75,7 +75,7 @@ static void check_tags(struct catalog_txn *txn, const struct promotion *promotio
             snprintf(
                 out->next, sizeof out->next,
                 "look at what is there now, and ask for a new promotion if it is still wanted");
-            evaluation->verdict = VERDICT_MOVED;
+            evaluation->result = EVALUATION_MOVED;
             return;
         }
     }
@@ -90,11 +90,11 @@ static void check_releases(struct catalog_txn *txn, const struct stage *stage,
     struct gate_outcome *out = &evaluation->gates[evaluation->n_gates];
 
     CHECK(evaluation->n_gates < EVALUATION_GATES_MAX);
-    if (evaluation->verdict != VERDICT_MOVED &&
+    if (evaluation->result != EVALUATION_MOVED &&
         (release_check_fails(txn, promotion, out) ||
          overtaken_check_fails(txn, stage, promotion, now_ms, out))) {
         evaluation->n_gates++;
-        evaluation->verdict = VERDICT_MOVED;
+        evaluation->result = EVALUATION_MOVED;
     }
 }
 
@@ -107,13 +107,13 @@ static void check_history(struct catalog_txn *txn, const struct stage *stage,
     struct gate_outcome *out = &evaluation->gates[evaluation->n_gates];
 
     CHECK(evaluation->n_gates < EVALUATION_GATES_MAX);
-    if (evaluation->verdict == VERDICT_MOVED || !history_check(txn, stage, promotion, out)) {
+    if (evaluation->result == EVALUATION_MOVED || !history_check(txn, stage, promotion, out)) {
         return;
     }
     evaluation->n_gates++;
     override_decide(txn, stage, &as_gate, promotion, now_ms, out);
     if (out->result == GATE_FAIL && stage->override.min == 0) {
-        evaluation->verdict = VERDICT_MOVED;
+        evaluation->result = EVALUATION_MOVED;
     }
 }
 
@@ -185,7 +185,7 @@ static const char *deciding_code(const struct evaluation *evaluation)
         if (gate->result == GATE_PENDING && code[0] == '\0') {
             code = gate->code;
         }
-        if (evaluation->verdict == VERDICT_CHANGED && code[0] != '\0') {
+        if (evaluation->result == EVALUATION_CHANGED && code[0] != '\0') {
             break;
         }
     }
@@ -206,11 +206,11 @@ static void conclude(struct catalog_txn *txn, struct evaluation *evaluation)
         is_waiting = is_waiting || gate->result == GATE_PENDING;
     }
     evaluation->code = deciding_code(evaluation);
-    if (evaluation->verdict == VERDICT_READY) {
-        evaluation->verdict = is_blocked    ? VERDICT_BLOCKED
-                              : is_approval ? VERDICT_APPROVAL
-                              : is_waiting  ? VERDICT_WAITING
-                                            : VERDICT_READY;
+    if (evaluation->result == EVALUATION_READY) {
+        evaluation->result = is_blocked    ? EVALUATION_BLOCKED
+                             : is_approval ? EVALUATION_APPROVAL
+                             : is_waiting  ? EVALUATION_WAITING
+                                           : EVALUATION_READY;
     }
 }
 
@@ -251,7 +251,7 @@ static void run_checks(struct catalog_txn *txn, const struct pipeline *pipeline,
 void evaluate_planned(struct catalog_txn *txn, const struct pipeline *pipeline,
                       const struct promotion *promotion, uint64_t now_ms, struct evaluation *out)
 {
-    *out = (struct evaluation){.verdict = VERDICT_READY, .code = ""};
+    *out = (struct evaluation){.result = EVALUATION_READY, .code = ""};
     run_checks(txn, pipeline, promotion, now_ms, out);
     conclude(txn, out);
 }
@@ -274,7 +274,7 @@ static void compare_plans(const struct promotion *now, const struct digest *plan
     if (digest_equal(&now->plan_hash, plan_hash)) {
         return;
     }
-    out->verdict = VERDICT_CHANGED;
+    out->result = EVALUATION_CHANGED;
     if (!digest_equal(&now->policy_revision, policy)) {
         plan_outcome(out, GATE_PENDING, "POLICY_CHANGED",
                      "the pipeline was changed after this was planned",
@@ -313,7 +313,7 @@ static void lapse(struct catalog_txn *txn, const struct promotion *promotion,
              "who has that right can request it again",
              BYTES_ARG(promotion->requester));
     snprintf(out->next, sizeof out->next, "this request is cancelled in a moment");
-    evaluation->verdict = VERDICT_LAPSED;
+    evaluation->result = EVALUATION_LAPSED;
 }
 
 struct moment {
@@ -330,9 +330,9 @@ static bool is_ready(void *data, struct promotion *promotion)
     bool passes;
 
     evaluate_alone(moment->txn, promotion, moment->now_ms, evaluation);
-    passes = evaluation->verdict == VERDICT_READY || evaluation->verdict == VERDICT_CHANGED;
+    passes = evaluation->result == EVALUATION_READY || evaluation->result == EVALUATION_CHANGED;
     /* The first outcome says that the plan has changed. */
-    for (size_t i = 1; i < evaluation->n_gates && evaluation->verdict == VERDICT_CHANGED; i++) {
+    for (size_t i = 1; i < evaluation->n_gates && evaluation->result == EVALUATION_CHANGED; i++) {
         passes = passes && gate_result_passes(evaluation->gates[i].result);
     }
     free(evaluation);
@@ -357,7 +357,7 @@ static void check_order(struct catalog_txn *txn, const struct stage *stage,
              first);
     snprintf(out->next, sizeof out->next,
              "wait a moment; if that promotion does not commit, see caisson why %s", first);
-    evaluation->verdict = VERDICT_WAITING;
+    evaluation->result = EVALUATION_WAITING;
     evaluation->code = out->code;
     evaluation->gives_way = true;
 }
@@ -370,9 +370,9 @@ static void evaluate(struct catalog_txn *txn, struct promotion *promotion, uint6
     struct reason why = {""};
     enum error error;
 
-    *out = (struct evaluation){.verdict = VERDICT_READY, .code = ""};
+    *out = (struct evaluation){.result = EVALUATION_READY, .code = ""};
     if (promotion->state != PROMOTION_OPEN) {
-        out->verdict = VERDICT_CLOSED;
+        out->result = EVALUATION_CLOSED;
         return;
     }
     if (promotion_has_lapsed(txn, promotion)) {
@@ -393,7 +393,7 @@ static void evaluate(struct catalog_txn *txn, struct promotion *promotion, uint6
     }
     conclude(txn, out);
     storage_conclude(txn, promotion, out);
-    if (out->verdict == VERDICT_READY && !is_alone) {
+    if (out->result == EVALUATION_READY && !is_alone) {
         check_order(txn, pipeline_stage(pipeline, promotion->to), promotion, now_ms, out);
     }
     pipeline_release(pipeline);
@@ -413,7 +413,7 @@ void evaluate_alone(struct catalog_txn *txn, struct promotion *promotion, uint64
 
 bool evaluation_is_due(const struct evaluation *evaluation)
 {
-    return evaluation->verdict == VERDICT_READY || evaluation->verdict == VERDICT_CHANGED ||
-           evaluation->verdict == VERDICT_MOVED || evaluation->verdict == VERDICT_LAPSED ||
+    return evaluation->result == EVALUATION_READY || evaluation->result == EVALUATION_CHANGED ||
+           evaluation->result == EVALUATION_MOVED || evaluation->result == EVALUATION_LAPSED ||
            evaluation->reservation != RESERVATION_KEEP || evaluation->is_unconfirmed;
 }

@@ -13,15 +13,15 @@
 struct catalog_txn;
 struct promotion;
 
-enum verdict {
-    VERDICT_READY,
-    VERDICT_WAITING,  /* It waits for time to pass, or for copies of blobs. */
-    VERDICT_APPROVAL, /* It waits for approvals, and perhaps also for time to pass. */
-    VERDICT_BLOCKED,  /* A gate fails, so something has to change. */
-    VERDICT_CHANGED,  /* The plan changed and has to be made again. */
-    VERDICT_MOVED,    /* A tag or a release changed: this promotion can no longer commit. */
-    VERDICT_LAPSED,   /* Its requester no longer has permission, so it is about to be cancelled. */
-    VERDICT_CLOSED,   /* The promotion is not open. */
+enum evaluation_result {
+    EVALUATION_READY,
+    EVALUATION_WAITING,  /* It waits for time to pass, or for copies of blobs. */
+    EVALUATION_APPROVAL, /* It waits for approvals, and perhaps also for time to pass. */
+    EVALUATION_BLOCKED,  /* A gate fails, so something has to change. */
+    EVALUATION_CHANGED,  /* The plan changed and has to be made again. */
+    EVALUATION_MOVED,    /* A tag or a release changed: this promotion can no longer commit. */
+    EVALUATION_LAPSED, /* Its requester no longer has permission, so it is about to be cancelled. */
+    EVALUATION_CLOSED, /* The promotion is not open. */
 };
 
 /* What a commit would do with the promotion's reservations of content
@@ -31,7 +31,7 @@ enum reservation_change { RESERVATION_KEEP, RESERVATION_MAKE, RESERVATION_END };
 #define EVALUATION_GATES_MAX (GATES_MAX + 9)
 
 struct evaluation {
-    enum verdict verdict;
+    enum evaluation_result result;
     const char *code; /* The code of the first gate that does not pass, or "" if all pass. */
     struct gate_outcome gates[EVALUATION_GATES_MAX];
     size_t n_gates;

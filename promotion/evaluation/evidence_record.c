@@ -269,15 +269,15 @@ static void note_facts(struct catalog_txn *txn, const struct recording *recordin
 {
     struct evidence_fact fact;
     struct unpacker in;
-    bool may_be_verdict;
+    bool may_be_result;
 
     unpack_start(&in, recording->finding.refusals);
-    may_be_verdict = unpack_array(&in) > 0;
+    may_be_result = unpack_array(&in) > 0;
     unpack_start(&in, recording->finding.facts);
     for (size_t n = unpack_array(&in); n > 0; n--) {
         evidence_fact_unpack(&in, &fact);
-        may_be_verdict = may_be_verdict ||
-                         (fact.signer_kind != SIGNER_NONE && fact.predicate_type.size > 0);
+        may_be_result = may_be_result ||
+                        (fact.signer_kind != SIGNER_NONE && fact.predicate_type.size > 0);
         signed_result_note(txn, recording->pipeline, &fact);
     }
     unpack_start(&in, recording->former);
@@ -285,7 +285,7 @@ static void note_facts(struct catalog_txn *txn, const struct recording *recordin
         evidence_fact_unpack(&in, &fact);
         signed_result_note(txn, recording->pipeline, &fact);
     }
-    if (!may_be_verdict) {
+    if (!may_be_result) {
         kept_evidence_release(txn, &recording->place.subject, &recording->place.evidence);
     }
 }

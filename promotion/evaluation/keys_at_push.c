@@ -8,7 +8,7 @@
 #include "promotion/policy/policy.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/kept_evidence.h"
-#include "store/catalog/content/verdict_scope.h"
+#include "store/catalog/content/result_scope.h"
 #include "store/catalog/level.h"
 #include "store/catalog/stamps.h"
 
@@ -20,11 +20,11 @@ static enum error find_document(struct catalog_txn *txn, struct bytes pipeline,
     struct kept_evidence kept;
 
     KEPT_EVIDENCE_FOR_EACH_OF (kept, txn, &task->subject, &task->evidence) {
-        if (verdict_reach(txn, &kept.scope, pipeline) != VERDICT_FOREIGN) {
-            return policy_find_for_verdict(txn, pipeline, &kept.scope, stamp_ms, out);
+        if (result_reach(txn, &kept.scope, pipeline) != RESULT_FOREIGN) {
+            return policy_find_for_result(txn, pipeline, &kept.scope, stamp_ms, out);
         }
     }
-    return policy_find_for_verdict(txn, pipeline, NULL, stamp_ms, out);
+    return policy_find_for_result(txn, pipeline, NULL, stamp_ms, out);
 }
 
 struct pipeline *keys_at_push(struct catalog_txn *txn, const char *pipeline,

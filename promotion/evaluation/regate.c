@@ -44,7 +44,7 @@ static json_t *outcome_json(const struct gate_outcome *outcome)
         outcome->code, "detail", json_of_text(bytes_of_string(detail)));
 }
 
-enum regate_verdict regate_decide(const struct regate *image, json_t *gates)
+enum regate_result regate_decide(const struct regate *image, json_t *gates)
 {
     const struct stage *stage = image->stage;
     struct promotion_item item = {
@@ -58,11 +58,11 @@ enum regate_verdict regate_decide(const struct regate *image, json_t *gates)
                                      .promotion = &promotion,
                                      .now_ms = image->now_ms,
                                      .asker = image->asker};
-    enum regate_verdict worst = REGATE_UNCHECKED;
+    enum regate_result worst = REGATE_UNCHECKED;
 
     for (size_t i = 0; i < stage->n_gates; i++) {
         struct gate_outcome outcome;
-        enum regate_verdict verdict;
+        enum regate_result result;
 
         if (!gate_is_about_evidence(&stage->gates[i])) {
             continue;
@@ -71,10 +71,10 @@ enum regate_verdict regate_decide(const struct regate *image, json_t *gates)
         if (outcome.result != GATE_PASS) {
             json_array_append_new(gates, outcome_json(&outcome));
         }
-        verdict = gate_result_passes(outcome.result) ? REGATE_PASS
-                  : outcome.result == GATE_FAIL      ? REGATE_FAIL
-                                                     : REGATE_UNKNOWN;
-        worst = verdict > worst ? verdict : worst;
+        result = gate_result_passes(outcome.result) ? REGATE_PASS
+                 : outcome.result == GATE_FAIL      ? REGATE_FAIL
+                                                    : REGATE_UNKNOWN;
+        worst = result > worst ? result : worst;
     }
     return worst;
 }

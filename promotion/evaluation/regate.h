@@ -26,11 +26,11 @@ struct regate {
 };
 
 /* From best to worst. REGATE_UNCHECKED means that the stage has no evidence gates. */
-enum regate_verdict { REGATE_UNCHECKED, REGATE_PASS, REGATE_UNKNOWN, REGATE_FAIL };
+enum regate_result { REGATE_UNCHECKED, REGATE_PASS, REGATE_UNKNOWN, REGATE_FAIL };
 
 /* Appends {"id", "type", "result", "code", "detail"} to the JSON array gates for each evidence gate
  * that does not pass. The result is "fail", "unknown" or "warn". A warning counts as a pass. */
-enum regate_verdict regate_decide(const struct regate *image, json_t *gates);
+enum regate_result regate_decide(const struct regate *image, json_t *gates);
 /* Returns false if the artifact is known to be a chart or other data, which no scanner reads. */
 bool regate_is_image(const struct regate *image);
 bool regate_has_gates(const struct stage *stage);

@@ -9,7 +9,7 @@
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/holders.h"
-#include "store/catalog/content/verdict_scope.h"
+#include "store/catalog/content/result_scope.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
 
@@ -22,8 +22,8 @@ static bool has_lost_trust(struct catalog_txn *txn, const struct status_record *
 
     POLICY_FOR_EACH (now, txn) {
         if (now.time_ms > status->time_ms &&
-            verdict_reach(txn, &status->scope, now.name) != VERDICT_FOREIGN &&
-            policy_find_for_verdict(txn, now.name, &status->scope, status->time_ms, &then) == OK &&
+            result_reach(txn, &status->scope, now.name) != RESULT_FOREIGN &&
+            policy_find_for_result(txn, now.name, &status->scope, status->time_ms, &then) == OK &&
             reporters_count_gates(&then, BYTES_NONE, status->context, status->reporter) >
                 reporters_count_gates(&now, BYTES_NONE, status->context, status->reporter)) {
             return true;
@@ -35,12 +35,12 @@ static bool has_lost_trust(struct catalog_txn *txn, const struct status_record *
 static void save_status(const struct command_context *context, const struct digest *digest,
                         const struct status_record *status, struct outcome *outcome)
 {
-    struct digest scope_id = verdict_scope_id(&status->scope);
+    struct digest scope_id = result_scope_id(&status->scope);
     struct status_record other, last = {.time_ms = 0};
     size_t n = 0;
 
     STATUS_FOR_EACH (other, context->txn, digest) {
-        struct digest id = verdict_scope_id(&other.scope);
+        struct digest id = result_scope_id(&other.scope);
 
         if (bytes_equal(other.reporter, status->reporter) && digest_equal(&id, &scope_id)) {
             n++;
@@ -120,7 +120,7 @@ void apply_status_put(const struct command_context *context, struct unpacker *bo
     status.time_ms = context->stamp_ms;
     status.until_ms = ttl_ms > 0 ? context->stamp_ms + ttl_ms : 0;
     if (has_repository) {
-        status.scope = verdict_scope_of(context->txn, repository, &memory);
+        status.scope = result_scope_of(context->txn, repository, &memory);
     }
     save_status(context, &digest, &status, outcome);
     if (outcome->error == OK) {

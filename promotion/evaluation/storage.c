@@ -257,7 +257,7 @@ static void wait_for_confirmation(const struct promotion *promotion, struct eval
     snprintf(out->next, sizeof out->next,
              "it continues by itself once a node that has the blob can read it; see `caisson "
              "cluster status`");
-    evaluation->verdict = VERDICT_WAITING;
+    evaluation->result = EVALUATION_WAITING;
     evaluation->code = out->code;
     evaluation->is_unconfirmed = true;
 }
@@ -295,7 +295,7 @@ void storage_conclude(struct catalog_txn *txn, const struct promotion *promotion
 {
     bool for_layers = false, for_others = false, has_reservations;
 
-    if (evaluation->verdict == VERDICT_READY &&
+    if (evaluation->result == EVALUATION_READY &&
         bytes_equal_string(promotion->code, STORAGE_CODE_UNCONFIRMED)) {
         wait_for_confirmation(promotion, evaluation);
         return;
@@ -304,10 +304,10 @@ void storage_conclude(struct catalog_txn *txn, const struct promotion *promotion
         return;
     }
     has_reservations = catalog_has_reservations(txn, promotion->id);
-    if (evaluation->verdict == VERDICT_BLOCKED && has_reservations) {
+    if (evaluation->result == EVALUATION_BLOCKED && has_reservations) {
         evaluation->reservation = RESERVATION_END;
     }
-    if (evaluation->verdict != VERDICT_WAITING && evaluation->verdict != VERDICT_APPROVAL) {
+    if (evaluation->result != EVALUATION_WAITING && evaluation->result != EVALUATION_APPROVAL) {
         return;
     }
     for (size_t i = 0; i < evaluation->n_gates; i++) {

@@ -22,7 +22,7 @@ struct gate_outcome {
     const char *type;
     enum gate_result result;
     bool is_for_people;        /* If pending: people have to decide. */
-    bool is_by_scanner;        /* If it fails: by the verdict of one of the registry's scanners. */
+    bool is_by_scanner;        /* If it fails: by the result of one of the registry's scanners. */
     const char *code;          /* Stable, such as "APPROVALS_MISSING"; "" if it passes. */
     char text[GATE_TEXT_SIZE]; /* A sentence with the actual and the required state. */
     char next[GATE_NEXT_SIZE]; /* The next step; "" if it passes. */

@@ -21,7 +21,7 @@
 #include "store/catalog/access/groups.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/content/verdict_scope.h"
+#include "store/catalog/content/result_scope.h"
 #include "store/catalog/level.h"
 #include "store/catalog/stamps.h"
 
@@ -127,7 +127,7 @@ static bool was_trusted(const struct gate_input *input, const struct status_reco
     struct bytes pipeline = input->promotion->pipeline;
     struct policy_record then, now;
 
-    return policy_find_for_verdict(input->txn, pipeline, &status->scope, status->time_ms, &then) ==
+    return policy_find_for_result(input->txn, pipeline, &status->scope, status->time_ms, &then) ==
                OK &&
            (policy_find(input->txn, pipeline, &now) != OK ||
             !digest_equal(&now.revision, &then.revision)) &&
@@ -151,7 +151,7 @@ static bool counts(const struct gate_input *input, const struct wanted_context *
     bool is_trusted = reporters_include(wanted->reporters, status->reporter);
 
     if (!bytes_equal_string(status->context, wanted->name) ||
-        verdict_reach(input->txn, &status->scope, input->promotion->pipeline) == VERDICT_FOREIGN) {
+        result_reach(input->txn, &status->scope, input->promotion->pipeline) == RESULT_FOREIGN) {
         return false;
     }
     if (status->state != STATUS_SUCCESS && catalog_level(input->txn) >= LEVEL_9) {
@@ -169,16 +169,15 @@ static bool counts(const struct gate_input *input, const struct wanted_context *
 static bool is_replaced(const struct gate_input *input, const struct digest *digest,
                         const struct wanted_context *wanted, const struct status_record *status)
 {
-    struct digest scope_id = verdict_scope_id(&status->scope);
+    struct digest scope_id = result_scope_id(&status->scope);
     struct status_record later;
 
     STATUS_FOR_EACH (later, input->txn, digest) {
         if (later.time_ms > status->time_ms && counts(input, wanted, &later)) {
-            struct digest id = verdict_scope_id(&later.scope);
+            struct digest id = result_scope_id(&later.scope);
 
             if (digest_equal(&id, &scope_id) ||
-                verdict_reach(input->txn, &later.scope, input->promotion->pipeline) ==
-                    VERDICT_OWN) {
+                result_reach(input->txn, &later.scope, input->promotion->pipeline) == RESULT_OWN) {
                 return true;
             }
         }

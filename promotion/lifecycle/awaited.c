@@ -28,7 +28,7 @@ bool awaited_is_due(struct catalog_txn *txn, const struct promotion *promotion,
     char plan[DIGEST_TEXT_MAX];
     struct bytes announced;
 
-    if (evaluation->verdict != VERDICT_APPROVAL || catalog_level(txn) < LEVEL_7) {
+    if (evaluation->result != EVALUATION_APPROVAL || catalog_level(txn) < LEVEL_7) {
         return false;
     }
     /* An upgrade is no news about a promotion, and there is no webhook yet to hear any. */

@@ -212,7 +212,7 @@ static void refuse(const struct command_context *context, struct promotion *prom
     promotion->code = bytes_of_string(evaluation->code);
     promotion->text = bytes_of_string(text);
     promotion->updated_ms = context->stamp_ms;
-    if (is_news || evaluation->verdict == VERDICT_CHANGED) {
+    if (is_news || evaluation->result == EVALUATION_CHANGED) {
         char plan[DIGEST_TEXT_MAX];
 
         digest_format(&promotion->plan_hash, plan);
@@ -284,8 +284,8 @@ static void commit_open(const struct command_context *context, struct promotion 
         change_reservations(context, promotion, &evaluation, outcome);
         return;
     }
-    switch (evaluation.verdict) {
-    case VERDICT_READY:
+    switch (evaluation.result) {
+    case EVALUATION_READY:
         if (checked != NULL && !digest_equal(checked, &promotion->plan_hash)) {
             apply_answer(outcome, promotion->id, ERROR_GATE, STORAGE_CODE_UNCONFIRMED,
                          "the files of this plan have not been checked yet", false);
@@ -293,22 +293,22 @@ static void commit_open(const struct command_context *context, struct promotion 
             commit(context, promotion, &evaluation, outcome);
         }
         break;
-    case VERDICT_CHANGED:
+    case EVALUATION_CHANGED:
         promotion->plans++;
         refuse(context, promotion, &evaluation, "promotion.replanned", ERROR_CONFLICT, outcome);
         break;
-    case VERDICT_MOVED:
+    case EVALUATION_MOVED:
         promotion->state = PROMOTION_SUPERSEDED;
         refuse(context, promotion, &evaluation, "promotion.superseded", ERROR_CONFLICT, outcome);
         break;
-    case VERDICT_LAPSED:
+    case EVALUATION_LAPSED:
         promotion->state = PROMOTION_CANCELLED;
         refuse(context, promotion, &evaluation, "promotion.cancelled", ERROR_CONFLICT, outcome);
         break;
-    case VERDICT_WAITING:
-    case VERDICT_APPROVAL:
-    case VERDICT_BLOCKED:
-    case VERDICT_CLOSED:
+    case EVALUATION_WAITING:
+    case EVALUATION_APPROVAL:
+    case EVALUATION_BLOCKED:
+    case EVALUATION_CLOSED:
         refuse_by_gate(context, promotion->id, &evaluation, outcome);
         break;
     }

@@ -96,7 +96,7 @@ static bool is_as_good(struct catalog_txn *txn, const struct pipeline *pipeline,
 
     trial.id = BYTES_NONE; /* As in a dry run. */
     evaluate_alone(txn, open, now_ms, old);
-    is_good = old->verdict != VERDICT_MOVED && old->verdict != VERDICT_LAPSED &&
+    is_good = old->result != EVALUATION_MOVED && old->result != EVALUATION_LAPSED &&
               digest_equal(&open->plan_hash, &request->plan_hash);
     for (size_t i = 0; i < old->n_gates && is_good; i++) {
         if (old->gates[i].result == GATE_FAIL && fresh == NULL) {

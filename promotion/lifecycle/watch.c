@@ -361,7 +361,7 @@ static void note_waits(struct watched *watched, const struct promotion *promotio
 static void note_work(struct watched *watched, const struct evaluation *evaluation,
                       struct watch_turn *turn)
 {
-    if (!evaluation->has_work || evaluation->verdict == VERDICT_CHANGED) {
+    if (!evaluation->has_work || evaluation->result == EVALUATION_CHANGED) {
         return;
     }
     if (turn->n_work < turn->work_max) {
@@ -393,7 +393,7 @@ static bool scan_refusal_is_due(struct catalog_txn *txn, const struct promotion 
     struct pipeline *pipeline = NULL;
     bool is_due;
 
-    if (evaluation->verdict != VERDICT_BLOCKED || bytes_equal(promotion->code, code) ||
+    if (evaluation->result != EVALUATION_BLOCKED || bytes_equal(promotion->code, code) ||
         !(bytes_starts_with(code, BYTES_LITERAL("VULNERABILITY_")) ||
           bytes_starts_with(code, BYTES_LITERAL("SCAN_")))) {
         return false;

@@ -7,8 +7,8 @@
 #include "base/text/name.h"
 #include "promotion/policy/pipeline.h"
 #include "store/catalog/command.h"
+#include "store/catalog/content/result_scope.h"
 #include "store/catalog/content/rules.h"
-#include "store/catalog/content/verdict_scope.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/table.h"
 
@@ -69,11 +69,11 @@ enum error policy_find_number(struct catalog_txn *txn, struct bytes name, uint64
     return find(txn, name, &key, out);
 }
 
-enum error policy_find_for_verdict(struct catalog_txn *txn, struct bytes pipeline,
-                                   const struct verdict_scope *scope, uint64_t stamp_ms,
-                                   struct policy_record *out)
+enum error policy_find_for_result(struct catalog_txn *txn, struct bytes pipeline,
+                                  const struct result_scope *scope, uint64_t stamp_ms,
+                                  struct policy_record *out)
 {
-    struct bytes own = scope != NULL ? verdict_scope_pipeline(scope) : BYTES_NONE;
+    struct bytes own = scope != NULL ? result_scope_pipeline(scope) : BYTES_NONE;
     struct bytes name = own.size > 0 ? own : pipeline;
     enum error error = policy_find_number(txn, name, 1, out);
     struct policy_record later;

@@ -10,7 +10,7 @@
 
 struct command_context;
 struct pipeline;
-struct verdict_scope;
+struct result_scope;
 
 struct policy_record {
     struct bytes name; /* The pipeline's name. */
@@ -27,12 +27,12 @@ enum error policy_find(struct catalog_txn *txn, struct bytes name,
 /* The document in force or an earlier one, by its number. May return ERROR_NOT_FOUND. */
 enum error policy_find_number(struct catalog_txn *txn, struct bytes name, uint64_t number,
                               struct policy_record *out) MUST_USE;
-/* The document that decided whom the pipeline trusted when a verdict was given: that of the
- * verdict's own pipeline, if it had one, at the stamp. If the pipeline was made later, this is its
+/* The document that decided whom the pipeline trusted when a result was given: that of the
+ * result's own pipeline, if it had one, at the stamp. If the pipeline was made later, this is its
  * first document. scope may be NULL. May return ERROR_NOT_FOUND. */
-enum error policy_find_for_verdict(struct catalog_txn *txn, struct bytes pipeline,
-                                   const struct verdict_scope *scope, uint64_t stamp_ms,
-                                   struct policy_record *out) MUST_USE;
+enum error policy_find_for_result(struct catalog_txn *txn, struct bytes pipeline,
+                                  const struct result_scope *scope, uint64_t stamp_ms,
+                                  struct policy_record *out) MUST_USE;
 /* The documents in force, by name. Borrowed from the transaction. */
 #define POLICY_FOR_EACH(policy, txn)                                                               \
     RECORD_FOR_EACH (policy, table_cursor_under(txn, TABLE_PIPELINES, BYTES_LITERAL("p\0")),       \

@@ -14,9 +14,9 @@
 #include "store/catalog/content/index_parts.h"
 #include "store/catalog/content/kept_evidence.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/content/result_scope.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/content/verdict_scope.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/level.h"
 #include "store/catalog/remotes/remotes.h"
@@ -219,10 +219,10 @@ static bool is_outdated(struct catalog_txn *txn, const struct evidence_finding *
     return false;
 }
 
-static bool counts_in(struct catalog_txn *txn, const struct verdict_scope *scope,
+static bool counts_in(struct catalog_txn *txn, const struct result_scope *scope,
                       const void *repository)
 {
-    return verdict_counts_in(txn, scope, *(const struct bytes *)repository);
+    return result_counts_in(txn, scope, *(const struct bytes *)repository);
 }
 
 bool findings_count_evidence(struct catalog_txn *txn, const struct findings *findings,
@@ -250,7 +250,7 @@ static void add_unverified_kept(struct catalog_txn *txn, struct finding_place pl
         place.evidence = kept.evidence;
         if (out->n_unverified < FINDINGS_MAX && !findings_are_of(out, &kept.evidence) &&
             finding_find(txn, &place, now_ms, &finding) != OK &&
-            verdict_counts_in(txn, &kept.scope, out->repository)) {
+            result_counts_in(txn, &kept.scope, out->repository)) {
             out->unverified[out->n_unverified++] = kept.evidence;
         }
     }
@@ -286,7 +286,7 @@ void findings_load(struct catalog_txn *txn, struct bytes repository, const struc
 /* Only pushes bring new results. A remote may also lack the layers of its attachments. */
 static bool takes_results_for(struct catalog_txn *txn, struct bytes other, struct bytes repository)
 {
-    struct verdict_scope scope;
+    struct result_scope scope;
     struct write_rule rule;
     struct buffer memory;
     bool counts;
@@ -295,8 +295,8 @@ static bool takes_results_for(struct catalog_txn *txn, struct bytes other, struc
     if (rule.mode != WRITE_OPEN || remote_of_repository(txn, other, NULL)) {
         return false;
     }
-    scope = verdict_scope_of(txn, other, &memory);
-    counts = verdict_counts_in(txn, &scope, repository);
+    scope = result_scope_of(txn, other, &memory);
+    counts = result_counts_in(txn, &scope, repository);
     buffer_release(&memory);
     return counts;
 }

@@ -78,7 +78,7 @@ void findings_release(struct findings *findings);
 /* True if this piece of evidence is attached. */
 bool findings_are_of(const struct findings *findings, const struct digest *evidence);
 /* True if this piece of evidence is or was attached in the repository of the findings, or in
- * another one of its pipelines. Pipelines with the same keys share findings, but not verdicts. */
+ * another one of its pipelines. Pipelines with the same keys share findings, but not results. */
 bool findings_count_evidence(struct catalog_txn *txn, const struct findings *findings,
                              const struct digest *subject, const struct digest *evidence);
 /* The same for the evidence of a finding. A finding from below LEVEL_9 always counts. */

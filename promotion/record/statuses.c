@@ -6,7 +6,7 @@
 #include "base/error.h"
 #include "base/pack.h"
 #include "store/catalog/command.h"
-#include "store/catalog/content/verdict_scope.h"
+#include "store/catalog/content/result_scope.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/table.h"
 
@@ -82,9 +82,9 @@ void status_read(struct bytes names, struct bytes value, struct status_record *o
     out->description = unpack_string(&in, STATUS_TEXT_MAX);
     out->time_ms = unpack_uint(&in);
     out->until_ms = unpack_uint(&in);
-    out->scope = (struct verdict_scope){.renames = 0};
+    out->scope = (struct result_scope){.renames = 0};
     if (has_scope) {
-        verdict_scope_unpack(&in, &out->scope);
+        result_scope_unpack(&in, &out->scope);
     }
     record_check(&in, TABLE_STATUSES);
 }
@@ -119,7 +119,7 @@ void command_status_put_in(struct buffer *out, const struct command_id *id, stru
 static struct table_key key_of_status(const struct digest *digest,
                                       const struct status_record *status, bool is_set_aside)
 {
-    struct digest scope_id = verdict_scope_id(&status->scope);
+    struct digest scope_id = result_scope_id(&status->scope);
     struct table_key key = key_of_digest(digest);
 
     table_key_add(&key, status->context);
@@ -148,7 +148,7 @@ void status_save(struct catalog_txn *txn, const struct digest *digest,
     pack_uint(&value, status->time_ms);
     pack_uint(&value, status->until_ms);
     if (has_scope) {
-        verdict_scope_pack(&value, &status->scope);
+        result_scope_pack(&value, &status->scope);
     }
     CHECK(buffer_status(&value) == OK);
     table_put(txn, TABLE_STATUSES, table_key_view(&key), buffer_view(&value));

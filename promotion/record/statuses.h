@@ -2,7 +2,7 @@
 #define PROMOTION_RECORD_STATUSES_H
 
 #include "base/bytes.h"
-#include "store/catalog/content/verdict_scope.h"
+#include "store/catalog/content/result_scope.h"
 #include "store/catalog/table.h"
 
 /* Status reports about a digest: "e2e: success", sent by a CI job. The newest report of each
@@ -28,7 +28,7 @@ struct status_record {
     struct bytes url, description;
     uint64_t time_ms;  /* When the status was reported. */
     uint64_t until_ms; /* The report expires then; 0: never. */
-    struct verdict_scope scope;
+    struct result_scope scope;
 };
 
 const char *status_state_name(enum status_state state);

@@ -19,7 +19,7 @@ struct comparison {
     struct release_difference *out;
 };
 
-const char *offer_verdict_name(enum offer_verdict verdict)
+const char *offer_decision_name(enum offer_decision decision)
 {
     static const char *const names[] = {
         [OFFER_NOT_LEADING] = "not_leading", [OFFER_UNUSED_VARIANT] = "unused_variant",
@@ -27,19 +27,19 @@ const char *offer_verdict_name(enum offer_verdict verdict)
         [OFFER_DOWNGRADE] = "downgrade",     [OFFER_REPLACED] = "replaced",
         [OFFER_TAG_REFUSED] = "tag_refused", [OFFER_WITH_LEADER] = "leader_left_out"};
 
-    return names[verdict];
+    return names[decision];
 }
 
 /* Returns true, so that checks can be chained. */
 __attribute__((format(printf, 3, 4))) static bool
-pass_over(struct release_offer *offer, enum offer_verdict verdict, const char *format, ...)
+pass_over(struct release_offer *offer, enum offer_decision decision, const char *format, ...)
 {
     va_list arguments;
 
     va_start(arguments, format);
     vsnprintf(offer->why.text, sizeof offer->why.text, format, arguments);
     va_end(arguments);
-    offer->verdict = verdict;
+    offer->decision = decision;
     return true;
 }
 
@@ -474,7 +474,7 @@ static bool has_refused_tag(const struct comparison *comparison, struct release_
 {
     for (size_t i = 0; i < offer->n_tags; i++) {
         if (check_tag(comparison, offer, bytes_of_string(offer->tags[i]), &offer->why) != OK) {
-            offer->verdict = OFFER_TAG_REFUSED;
+            offer->decision = OFFER_TAG_REFUSED;
             return true;
         }
     }
@@ -589,7 +589,7 @@ void release_difference_open(struct releases *source, struct releases *target,
     if (final != NULL) {
         compare_from(source, target, final, out);
         if (out->n_offers > 0 && out->offers[0].is_leader &&
-            out->offers[0].verdict == OFFER_INCLUDED) {
+            out->offers[0].decision == OFFER_INCLUDED) {
             return;
         }
         release_difference_close(out);

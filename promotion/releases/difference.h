@@ -12,7 +12,7 @@
  * If a pre-release leads the source, and a final release can be included, that one counts as the
  * leader here. The result therefore does not depend on the order in which the two arrived. */
 
-enum offer_verdict {
+enum offer_decision {
     OFFER_INCLUDED,
     OFFER_NOT_LEADING,    /* A backport, a pre-release, or a release of another scheme. */
     OFFER_UNUSED_VARIANT, /* The target has no current release of its variant. */
@@ -27,7 +27,7 @@ enum offer_verdict {
 /* A release of the source that the target lacks, or has under an earlier version. */
 struct release_offer {
     struct release_image image;
-    enum offer_verdict verdict;
+    enum offer_decision decision;
     struct reason why; /* Unless it is included: a clause such as "stage prod has a later image". */
     bool is_leader;
     /* The target never had it, and it is a hotfix that entered after the leader, or a pre-release
@@ -65,6 +65,6 @@ bool release_tag_is_final(struct releases *target, struct bytes tag,
                           const struct release_offer *offer, struct release_image *now);
 
 /* The value of "reason" in the API; NULL for OFFER_INCLUDED. */
-const char *offer_verdict_name(enum offer_verdict verdict);
+const char *offer_decision_name(enum offer_decision decision);
 
 #endif

@@ -11,8 +11,8 @@
 #include "base/pack.h"
 #include "base/text/version.h"
 #include "promotion/record/apply.h"
+#include "promotion/retention/deletion.h"
 #include "promotion/retention/keep.h"
-#include "promotion/retention/verdict.h"
 #include "promotion/retention/version_ranks.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/retired.h"
@@ -126,7 +126,7 @@ static bool is_same(const struct judging *judging, const struct judged *tag,
 
 static enum keep_reason keep_reason_of(struct judging *judging, const struct judged *tag)
 {
-    return deletion_verdict(&judging->deletion, judging->repository, tag->name, &tag->digest, NULL)
+    return deletion_decide(&judging->deletion, judging->repository, tag->name, &tag->digest, NULL)
         .reason;
 }
 

@@ -11,7 +11,7 @@
 
 /* tags.sweep: remove tags that a retention rule does not keep, or that have expired. The leader
  * proposes a few at a time, so that no push waits long. Every member decides again when it applies
- * the entry (promotion/retention/keep.h, promotion/retention/verdict.h): tags that were pushed,
+ * the entry (promotion/retention/keep.h, promotion/retention/deletion.h): tags that were pushed,
  * promoted, pulled or leased meanwhile stay.
  *
  * Apply cannot search a million tags for the newest five. So the entry names five tags that are

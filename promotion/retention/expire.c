@@ -9,7 +9,7 @@
 #include "base/pack.h"
 #include "promotion/receipts/stage_receipts.h"
 #include "promotion/record/apply.h"
-#include "promotion/retention/verdict.h"
+#include "promotion/retention/deletion.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/collection.h"
@@ -44,7 +44,7 @@ size_t expire_search(struct catalog_txn *txn, uint64_t by_ms, struct table_key *
         return 0;
     }
     UNTAGGED_FOR_EACH (each, txn, table_key_view(&after)) {
-        if (deletion_verdict(&deletion, each.repository, BYTES_NONE, &each.digest, NULL).reason ==
+        if (deletion_decide(&deletion, each.repository, BYTES_NONE, &each.digest, NULL).reason ==
                 KEEP_REASON_NONE &&
             catalog_manifest(txn, each.repository, &each.digest, &manifest) == OK) {
             out[n++] = (struct content_name){each.repository, each.digest};
@@ -93,15 +93,15 @@ static bool expire(const struct command_context *context, const struct content_n
     struct catalog_txn *txn = context->txn;
     struct deletion deletion = {
         .txn = txn, .deleter = DELETER_UNTAGGED, .mode = DELETION_APPLIED, .now_ms = by_ms};
-    struct keep_verdict verdict;
+    struct keep_decision decision;
     struct manifest_record manifest;
 
     if (catalog_manifest(txn, name->repository, &name->digest, &manifest) != OK) {
         return false;
     }
-    verdict = deletion_verdict(&deletion, name->repository, BYTES_NONE, &name->digest, NULL);
+    decision = deletion_decide(&deletion, name->repository, BYTES_NONE, &name->digest, NULL);
     deletion_release(&deletion);
-    if (verdict.reason != KEEP_REASON_NONE) {
+    if (decision.reason != KEEP_REASON_NONE) {
         return false;
     }
     deleted_note(context, name->repository, &name->digest);

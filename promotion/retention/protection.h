@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 /* Reasons to keep an image and its tag, however old they are. This is a part of
- * promotion/retention/verdict.h, which is what deleters ask. */
+ * promotion/retention/deletion.h, which is what deleters ask. */
 
 struct catalog_txn;
 struct digest;

@@ -43,7 +43,7 @@ struct pruning {
     struct pipeline *pipeline; /* The last one that was needed; NULL: none. */
 };
 
-enum verdict { STAYS, GOES, ALL_STAY /* This record, and the later ones of its kind. */ };
+enum decision { STAYS, GOES, ALL_STAY /* This record, and the later ones of its kind. */ };
 
 /* Gates, rollbacks, receipts and undelete only ask about images that exist: in any repository, or
  * deleted and not yet collected. */
@@ -56,7 +56,7 @@ static bool image_exists(struct pruning *pruning, const struct digest *digest)
 
 /* --- the audit trail: only its beginning goes, so that the rest is one chain ------------------ */
 
-static enum verdict audit_judge(struct pruning *pruning, struct bytes key, struct bytes value)
+static enum decision audit_judge(struct pruning *pruning, struct bytes key, struct bytes value)
 {
     (void)key;
     (void)value;
@@ -112,7 +112,7 @@ static bool is_version(struct pruning *pruning, struct bytes repository, struct 
     return stage != NULL && stage_tag_is_version(pruning->txn, stage, tag);
 }
 
-static enum verdict interval_judge(struct pruning *pruning, struct bytes key, struct bytes value)
+static enum decision interval_judge(struct pruning *pruning, struct bytes key, struct bytes value)
 {
     struct catalog_txn *txn = pruning->txn;
     struct tag_interval interval;
@@ -189,7 +189,7 @@ static void promotion_at(struct catalog_txn *txn, struct bytes key, struct promo
     CHECK(promotion_load(txn, key, out) == OK);
 }
 
-static enum verdict promotion_judge(struct pruning *pruning, struct bytes key, struct bytes value)
+static enum decision promotion_judge(struct pruning *pruning, struct bytes key, struct bytes value)
 {
     struct promotion promotion;
     bool stays;
@@ -216,7 +216,7 @@ static void promotion_remove(struct catalog_txn *txn, struct bytes key)
     promotion_destroy(&promotion);
 }
 
-static enum verdict candidate_judge(struct pruning *pruning, struct bytes key, struct bytes value)
+static enum decision candidate_judge(struct pruning *pruning, struct bytes key, struct bytes value)
 {
     struct candidate candidate;
     bool stays;
@@ -232,7 +232,7 @@ static enum verdict candidate_judge(struct pruning *pruning, struct bytes key, s
     return stays ? STAYS : GOES;
 }
 
-static enum verdict status_judge(struct pruning *pruning, struct bytes key, struct bytes value)
+static enum decision status_judge(struct pruning *pruning, struct bytes key, struct bytes value)
 {
     struct status_record status;
     struct digest digest;
@@ -245,8 +245,8 @@ static enum verdict status_judge(struct pruning *pruning, struct bytes key, stru
                : GOES;
 }
 
-static enum verdict release_list_judge(struct pruning *pruning, struct bytes key,
-                                       struct bytes value)
+static enum decision release_list_judge(struct pruning *pruning, struct bytes key,
+                                        struct bytes value)
 {
     return list_change_may_be_pruned(pruning->txn, key, value,
                                      pruning->before_ms[HISTORY_PROMOTIONS])
@@ -255,7 +255,7 @@ static enum verdict release_list_judge(struct pruning *pruning, struct bytes key
 }
 
 /* An earlier stage may still have the image, and must not bring it back. */
-static enum verdict withdrawal_judge(struct pruning *pruning, struct bytes key, struct bytes value)
+static enum decision withdrawal_judge(struct pruning *pruning, struct bytes key, struct bytes value)
 {
     struct withdrawal withdrawal;
 
@@ -273,7 +273,7 @@ static const struct kind {
     enum history_part part;
     enum table table;
     const char *first; /* The first part of its keys; NULL: it has the whole table. */
-    enum verdict (*judge)(struct pruning *pruning, struct bytes key, struct bytes value);
+    enum decision (*judge)(struct pruning *pruning, struct bytes key, struct bytes value);
     void (*remove)(struct catalog_txn *txn, struct bytes key); /* NULL: only the record goes. */
 } kinds[] = {
     {HISTORY_AUDIT, TABLE_AUDIT, NULL, audit_judge, audit_remove},
@@ -329,16 +329,16 @@ static enum prune_search search_kind(struct pruning *pruning, const struct kind 
         return PRUNE_END;
     }
     ROW_FOR_EACH (row, records_from(pruning->txn, kind, table_key_view(place))) {
-        enum verdict verdict;
+        enum decision decision;
 
         *place = key_of_name(row.key);
         if (pruning->work >= PRUNE_WORK_MAX) {
             return PRUNE_LATER;
         }
         pruning->work += 1 + row.value.size / BYTES_PER_WORK;
-        verdict = kind->judge(pruning, row.key, row.value);
-        if (verdict != STAYS) {
-            return verdict == GOES ? PRUNE_FOUND : PRUNE_END;
+        decision = kind->judge(pruning, row.key, row.value);
+        if (decision != STAYS) {
+            return decision == GOES ? PRUNE_FOUND : PRUNE_END;
         }
     }
     return PRUNE_END;

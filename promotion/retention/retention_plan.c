@@ -8,9 +8,9 @@
 #include "base/memory.h"
 #include "promotion/record/attachment.h"
 #include "promotion/retention/batch.h"
+#include "promotion/retention/deletion.h"
 #include "promotion/retention/explain.h"
 #include "promotion/retention/keep.h"
-#include "promotion/retention/verdict.h"
 #include "promotion/retention/version_ranks.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/rules.h"
@@ -204,7 +204,7 @@ static bool judge_tag(struct rule_run *run, struct bytes tag)
         return true;
     }
     goes = !wants(run, tag, &record, NULL, NULL) &&
-           deletion_verdict(&run->deletion, run->repository, tag, &record.digest, NULL).reason ==
+           deletion_decide(&run->deletion, run->repository, tag, &record.digest, NULL).reason ==
                KEEP_REASON_NONE;
     run->is_found = run->is_found || goes;
     if (goes && !run->visit(run->data, tag, &record.digest)) {
@@ -540,7 +540,7 @@ enum error retention_explain(struct catalog_txn *txn, struct bytes repository, s
                                     .mode = DELETION_REQUESTED,
                                     .now_ms = now_ms};
 
-        if (deletion_verdict(&deletion, repository, tag, &record.digest, &protection_why).reason !=
+        if (deletion_decide(&deletion, repository, tag, &record.digest, &protection_why).reason !=
             KEEP_REASON_NONE) {
             out->stays = true;
             out->why = protection_why;

@@ -305,31 +305,31 @@ static json_t *view_kept_gates(const struct promotion *promotion)
     return gates != NULL ? gates : json_array();
 }
 
-const char *view_verdict(const struct evaluation *evaluation)
+const char *view_evaluation_result(const struct evaluation *evaluation)
 {
-    switch (evaluation->verdict) {
-    case VERDICT_READY:
+    switch (evaluation->result) {
+    case EVALUATION_READY:
         return "ready";
-    case VERDICT_WAITING:
-    case VERDICT_CHANGED:
+    case EVALUATION_WAITING:
+    case EVALUATION_CHANGED:
         return "evaluating";
-    case VERDICT_APPROVAL:
+    case EVALUATION_APPROVAL:
         return "awaiting_approval";
-    case VERDICT_BLOCKED:
-    case VERDICT_LAPSED:
+    case EVALUATION_BLOCKED:
+    case EVALUATION_LAPSED:
         return "blocked";
-    case VERDICT_MOVED:
+    case EVALUATION_MOVED:
         return "superseded";
-    case VERDICT_CLOSED:
+    case EVALUATION_CLOSED:
         return "closed";
     }
-    IMPOSSIBLE("no such verdict");
+    IMPOSSIBLE("no such result");
 }
 
 const char *view_state(const struct promotion *promotion, const struct evaluation *evaluation)
 {
     return promotion->state == PROMOTION_OPEN && evaluation != NULL
-               ? view_verdict(evaluation)
+               ? view_evaluation_result(evaluation)
                : promotion_state_name(promotion->state);
 }
 

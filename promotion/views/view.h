@@ -47,8 +47,8 @@ void view_add_approvers(struct catalog_txn *txn, const struct promotion *promoti
 /* A sentence for users: the promotion's state, and the next step. */
 json_t *view_summary(const struct promotion *promotion, const struct evaluation *evaluation);
 /* "ready", "evaluating", "awaiting_approval", "blocked", "superseded" or "closed". */
-const char *view_verdict(const struct evaluation *evaluation);
-/* The name of its state, or of the verdict while it is open. */
+const char *view_evaluation_result(const struct evaluation *evaluation);
+/* The name of its state, or of the result while it is open. */
 const char *view_state(const struct promotion *promotion, const struct evaluation *evaluation);
 /* True if it is one of these names, or "open". */
 bool view_state_is_known(struct bytes state);

@@ -21,7 +21,7 @@ struct blob_scan;
 enum error blob_scan_open(struct blob_store *store, const struct digest *digest, bool from_disk,
                           struct blob_scan **out, struct reason *why) MUST_USE;
 /* Read and hash about `bytes` more; *n is the number read. The last step sets *is_done and returns
- * the verdict, OK or ERROR_CORRUPT. After an error only blob_scan_close() is allowed. */
+ * the result, OK or ERROR_CORRUPT. After an error only blob_scan_close() is allowed. */
 enum error blob_scan_step(struct blob_scan *scan, size_t bytes, size_t *n, bool *is_done,
                           struct reason *why) MUST_USE;
 /* Between open and the first step: also hash the challenge followed by the content.

@@ -1,7 +1,7 @@
 #ifndef STORE_CATALOG_KEEP_REASON_H
 #define STORE_CATALOG_KEEP_REASON_H
 
-/* Why an image is not deleted automatically (promotion/retention/verdict.h). */
+/* Why an image is not deleted automatically (promotion/retention/deletion.h). */
 enum keep_reason {
     KEEP_REASON_NONE, /* It may be deleted. */
     /* It is not a candidate of this deleter. */

@@ -5,7 +5,7 @@
 #include "base/digest.h"
 
 /* The untagged lifetime: how long a repository keeps manifests without a tag, for ever or for a
- * time. promotion/retention/verdict.h decides whether such a manifest is deleted. */
+ * time. promotion/retention/deletion.h decides whether such a manifest is deleted. */
 
 #define LIFETIME_MIN_MS 1000u
 #define LIFETIME_MAX_MS (3650ull * 24 * 3600 * 1000)

@@ -63,14 +63,14 @@ SSL *server_trust_open(struct bytes ca, const char *host, struct reason *why)
 
 enum error server_trust_explain(const SSL *ssl, struct reason *why)
 {
-    long verdict = SSL_get_verify_result(ssl);
+    long result = SSL_get_verify_result(ssl);
     unsigned long code = ERR_peek_error();
-    const char *text = verdict != X509_V_OK ? X509_verify_cert_error_string(verdict)
-                       : code != 0          ? ERR_reason_error_string(code)
-                                            : NULL;
+    const char *text = result != X509_V_OK ? X509_verify_cert_error_string(result)
+                       : code != 0         ? ERR_reason_error_string(code)
+                                           : NULL;
 
     ERR_clear_error();
-    return verdict != X509_V_OK ? fail(why, ERROR_DENIED, "its certificate is refused: %s", text)
-                                : fail(why, ERROR_UNAVAILABLE, "TLS failed: %s",
-                                       text != NULL ? text : "the connection was closed");
+    return result != X509_V_OK ? fail(why, ERROR_DENIED, "its certificate is refused: %s", text)
+                               : fail(why, ERROR_UNAVAILABLE, "TLS failed: %s",
+                                      text != NULL ? text : "the connection was closed");
 }

@@ -6,8 +6,8 @@
 #include "base/bytes.h"
 #include "base/tls/tls.h"
 #include "base/tls/tls_clock.h"
+#include "node/api/cluster/cluster_health.h"
 #include "node/api/cluster/cluster_view.h"
-#include "node/api/cluster/verdict.h"
 #include "node/core/build.h"
 #include "node/core/control/command_tables.h"
 #include "raft/consensus.h"
@@ -179,7 +179,7 @@ static void health_metrics(const struct cluster_view *view, struct buffer *out)
     metric_heading(out, "caisson_cluster_problems", "gauge", "Current problems in the cluster.");
     for (size_t i = 0; i < PROBLEM_KINDS_N; i++) {
         buffer_print(out, "caisson_cluster_problems{kind=\"%s\"} %u\n", problem_words[i].name,
-                     view->verdict.counts[i]);
+                     view->health.counts[i]);
     }
 }
 
@@ -272,12 +272,12 @@ static void optional_gauge(struct buffer *out, const char *name, const char *hel
 
 static void placement_metrics(const struct cluster_view *view, struct buffer *out)
 {
-    const struct zone_verdict *zones = &view->verdict.zones;
+    const struct zone_health *zones = &view->health.zones;
 
     metric(out, "caisson_zones", "gauge", "Zones in the cluster; 0 if no node has a zone.",
            zones->n);
     optional_gauge(out, "caisson_can_lose_a_zone", "1 if any one zone can be lost now.",
-                   zones->n > 0, zones->can_lose_a_zone == VERDICT_YES);
+                   zones->n > 0, zones->can_lose_a_zone == HEALTH_ANSWER_YES);
     optional_gauge(out, "caisson_blobs_in_one_zone", "Blobs whose copies are all in one zone.",
                    zones->n > 0, view->in_one_zone);
     optional_gauge(out, "caisson_usable_bytes",
@@ -373,7 +373,7 @@ void cluster_view_metrics(const struct cluster_view *view, struct buffer *out)
     metric(out, "caisson_receipts_pending", "gauge",
            "Images waiting for the receipts of their stage.", view->receipts_pending);
     metric(out, "caisson_can_lose_a_node", "gauge", "1 if any one node can be taken down now.",
-           view->verdict.can_lose_a_node == VERDICT_YES);
+           view->health.can_lose_a_node == HEALTH_ANSWER_YES);
     metric(out, "caisson_disk_free_bytes", "gauge",
            "Free bytes on the file system that stores blobs.", view->space.free_bytes);
     metric(out, "caisson_disk_total_bytes", "gauge", "Size of the file system that stores blobs.",

@@ -6,7 +6,7 @@
 #include "base/json.h"
 #include "node/api/cluster/capacity.h"
 #include "node/api/cluster/certificate_view.h"
-#include "node/api/cluster/verdict.h"
+#include "node/api/cluster/cluster_health.h"
 #include "node/content/content.h"
 #include "node/content/repair.h"
 #include "node/content/upkeep/collector.h"
@@ -336,7 +336,7 @@ void cluster_view_take(struct worker *worker, struct cluster_view *view)
     catalog_read_end(&txn);
     judge_collection(view);
     measure_capacity(view);
-    verdict_judge(view, &view->verdict);
+    cluster_health_judge(view, &view->health);
 }
 
 /* --- JSON ------------------------------------------------------------------------------------- */
@@ -522,8 +522,8 @@ static json_t *problems_json(const struct cluster_view *view)
 {
     json_t *list = json_array();
 
-    for (size_t i = 0; i < view->verdict.n_problems; i++) {
-        const struct problem *problem = &view->verdict.problems[i];
+    for (size_t i = 0; i < view->health.n_problems; i++) {
+        const struct problem *problem = &view->health.problems[i];
         const struct problem_words *words = &problem_words[problem->kind];
 
         json_array_append_new(
@@ -535,10 +535,10 @@ static json_t *problems_json(const struct cluster_view *view)
     return list;
 }
 
-static json_t *answer_json(enum verdict_answer answer, const char *why)
+static json_t *answer_json(enum health_answer answer, const char *why)
 {
-    return json_pack("{s:b, s:s, s:s}", "yes", answer == VERDICT_YES, "answer",
-                     verdict_answer_name(answer), "why", why);
+    return json_pack("{s:b, s:s, s:s}", "yes", answer == HEALTH_ANSWER_YES, "answer",
+                     health_answer_name(answer), "why", why);
 }
 
 static json_t *space_json(const struct cluster_view *view)
@@ -570,7 +570,7 @@ static json_t *zone_json(const struct cluster_view *view, const struct zone_summ
 
 static void add_zones(json_t *object, const struct cluster_view *view)
 {
-    const struct zone_verdict *zones = &view->verdict.zones;
+    const struct zone_health *zones = &view->health.zones;
     json_t *list;
 
     if (zones->n == 0) {
@@ -601,9 +601,9 @@ json_t *cluster_view_json(const struct cluster_view *view)
         (int)view->log.has_quorum, "members", members, "under_replicated",
         (json_int_t)view->under_replicated, "under_replicated_seconds",
         (json_int_t)(view->under_replicated_ms / 1000), "misplaced", (json_int_t)view->misplaced,
-        "can_lose_a_node", answer_json(view->verdict.can_lose_a_node, view->verdict.why),
-        "problems", problems_json(view), "node", node_json(view), "repair", repair_json(view),
-        "collection", collection_json(view), "warnings", json_array(), "last_backup",
+        "can_lose_a_node", answer_json(view->health.can_lose_a_node, view->health.why), "problems",
+        problems_json(view), "node", node_json(view), "repair", repair_json(view), "collection",
+        collection_json(view), "warnings", json_array(), "last_backup",
         json_of_time(view->collection.backup_ms));
     json_object_set_new(json, "last_partial_backup",
                         json_of_time(view->collection.partial_backup.ended_ms));

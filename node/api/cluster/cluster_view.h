@@ -3,8 +3,8 @@
 
 #include "base/tls/tls.h"
 #include "node/api/cluster/capacity.h"
+#include "node/api/cluster/cluster_health.h"
 #include "node/api/cluster/site_view.h"
-#include "node/api/cluster/verdict.h"
 #include "node/content/repair.h"
 #include "node/content/upkeep/collector.h"
 #include "node/content/upkeep/file_deleter.h"
@@ -100,7 +100,7 @@ struct cluster_view {
     uint64_t uptime_ms;
     uint64_t time_ms, cleanup_time_ms; /* See agreed_time_ms() and deletion_time_ms(). */
     struct sites_view sites;
-    struct verdict verdict;
+    struct cluster_health health;
 };
 
 void cluster_view_take(struct worker *worker, struct cluster_view *view);

@@ -1,8 +1,8 @@
 #ifndef NODE_API_CLUSTER_HEALTH_REPORTER_H
 #define NODE_API_CLUSTER_HEALTH_REPORTER_H
 
-/* Makes this node's report for the verdict (node/api/cluster/verdict.h): which members it reaches
- * on new connections, and its own troubles (node/core/control/troubles.h).
+/* Makes this node's report for the health (node/api/cluster/cluster_health.h): which members it
+ * reaches on new connections, and its own troubles (node/core/control/troubles.h).
  *
  * One per node: a job of the first worker. If that worker's loop is blocked, the report grows old,
  * and the node becomes sick and gives up leadership (raft/health.h). */

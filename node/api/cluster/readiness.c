@@ -7,10 +7,10 @@
 #include "base/failpoint.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "node/api/cluster/cluster_health.h"
 #include "node/api/cluster/cluster_view.h"
 #include "node/api/cluster/reach.h"
 #include "node/api/cluster/roll_call.h"
-#include "node/api/cluster/verdict.h"
 #include "node/content/repair_backlog.h"
 #include "node/content/upkeep/upkeep.h"
 #include "node/core/control/control.h"
@@ -75,7 +75,7 @@ struct readiness {
     struct repair_backlog backlog;
     uint64_t reach_since_ms; /* When it first asked the members; 0: not yet. */
     uint64_t alone_since_ms; /* Since when no other member is safe; 0: one is. */
-    uint64_t links_since_ms; /* When it first asked the verdict about its links; 0: not yet. */
+    uint64_t links_since_ms; /* When it first asked the health about its links; 0: not yet. */
     uint64_t search_ms;      /* When it next looks for another cluster. */
     bool is_searching;       /* The roll call is that search. */
     bool is_past_links;
@@ -167,7 +167,7 @@ static bool waits_for_links(struct readiness *readiness)
     }
     readiness->links_since_ms = readiness->links_since_ms > 0 ? readiness->links_since_ms : now;
     cluster_view_take(readiness->worker, &view);
-    problem = verdict_link_problem(&view.verdict, view.log.id);
+    problem = cluster_health_link_problem(&view.health, view.log.id);
     if (problem != NULL && now - readiness->links_since_ms < patience(REACH_PATIENCE_MS)) {
         publish(readiness, STAGE_READY, WAIT_LINKS, problem->text);
         return true;

@@ -9,10 +9,10 @@
  *   started --it and the members reach each other--> READY --it votes and has its content--> SAFE
  *
  * /readyz waits for the first, /readyz?safe=true for both: a program that stops the next node as
- * soon as this one is safe endangers no content. Before it is safe, the verdict
- * (node/api/cluster/verdict.h) must also find its links to all healthy members working. Neither
- * stage waits for what cannot be had, and other problems of the cluster do not count: Kubernetes
- * sends no clients to a node that is not safe.
+ * soon as this one is safe endangers no content. Before it is safe, the health
+ * (node/api/cluster/cluster_health.h) must also find its links to all healthy members working.
+ * Neither stage waits for what cannot be had, and other problems of the cluster do not count:
+ * Kubernetes sends no clients to a node that is not safe.
  *
  * One per node: a job of the first worker, which ends its work when the node is safe. */
 

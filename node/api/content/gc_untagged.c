@@ -6,7 +6,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "promotion/retention/verdict.h"
+#include "promotion/retention/deletion.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/grace.h"
@@ -143,9 +143,9 @@ static struct gc_wait *wait_of(const struct survey *survey, const struct untagge
 
 static void survey_manifest(struct survey *survey, const struct untagged *image, size_t images_max)
 {
-    struct keep_verdict verdict =
-        deletion_verdict(&survey->deletion, image->repository, BYTES_NONE, &image->digest, NULL);
-    enum keep_reason reason = verdict.reason;
+    struct keep_decision decision =
+        deletion_decide(&survey->deletion, image->repository, BYTES_NONE, &image->digest, NULL);
+    enum keep_reason reason = decision.reason;
     struct gc_wait *wait = wait_of(survey, image, reason);
     uint64_t bytes;
 
@@ -163,7 +163,7 @@ static void survey_manifest(struct survey *survey, const struct untagged *image,
     if (reason == KEEP_REASON_NONE) {
         survey_due(survey, image, images_max);
     } else if (wait != NULL) {
-        gc_wait_add(wait, bytes, verdict.until_ms != 0 ? verdict.until_ms : UINT64_MAX);
+        gc_wait_add(wait, bytes, decision.until_ms != 0 ? decision.until_ms : UINT64_MAX);
     }
 }
 

@@ -14,8 +14,8 @@
 #include "node/core/worker.h"
 #include "node/http/handler/naming.h"
 #include "promotion/record/kept_scans.h"
+#include "promotion/retention/deletion.h"
 #include "promotion/retention/explain.h"
-#include "promotion/retention/verdict.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/collection.h"
 #include "store/catalog/content/grace.h"
@@ -158,24 +158,24 @@ static void why_manifest(struct why *why)
         [KEEP_REASON_PULL] = "setting for untagged manifests",
         [KEEP_REASON_RESTORED] = "the wait after a restore"};
     struct reason detail = {""};
-    struct keep_verdict verdict =
-        deletion_verdict(&why->deletion, why->repository, BYTES_NONE, &why->digest, &detail);
-    const char *kept_by = reasons[verdict.reason];
+    struct keep_decision decision =
+        deletion_decide(&why->deletion, why->repository, BYTES_NONE, &why->digest, &detail);
+    const char *kept_by = reasons[decision.reason];
 
     why->names = json_array();
-    if (verdict.reason == KEEP_REASON_TAG) {
+    if (decision.reason == KEEP_REASON_TAG) {
         why_tags(why);
-    } else if (verdict.reason == KEEP_REASON_INDEX) {
+    } else if (decision.reason == KEEP_REASON_INDEX) {
         why_naming(why);
-    } else if (verdict.reason == KEEP_REASON_UNDO) {
+    } else if (decision.reason == KEEP_REASON_UNDO) {
         explain(&detail, "a rule or an expiry removed its tag, and the undo period is not over");
-    } else if (verdict.reason == KEEP_REASON_PULL) {
+    } else if (decision.reason == KEEP_REASON_PULL) {
         explain(&detail, "the time limit counts from its last pull");
     } else if (detail.text[0] != '\0') {
         why_leases(why); /* Promotions and revisions have leases, too. */
         kept_by = json_array_size(why->names) > 0 ? "leases" : kept_by;
     }
-    why_add(why, "manifest", kept_by, verdict.until_ms,
+    why_add(why, "manifest", kept_by, decision.until_ms,
             detail.text[0] != '\0' && json_array_size(why->names) == 0 ? detail.text : NULL);
 }
 

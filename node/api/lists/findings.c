@@ -14,7 +14,7 @@
 #include "node/api/lists/scan_reader.h"
 #include "node/api/lists/tagged.h"
 #include "node/api/operation.h"
-#include "node/api/verdicts.h"
+#include "node/api/result_visibility.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/image_tags.h"
@@ -32,8 +32,8 @@
 #include "store/catalog/access/rights.h"
 #include "store/catalog/content/kept_evidence.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/content/result_scope.h"
 #include "store/catalog/content/rules.h"
-#include "store/catalog/content/verdict_scope.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/name.h"
 #include "store/catalog/repositories/digests.h"
@@ -265,14 +265,13 @@ static void read_attached(struct listing *listing, const struct evidence_fact *f
     json_decref(details);
 }
 
-static bool is_searched(struct catalog_txn *txn, const struct verdict_scope *scope,
-                        const void *data)
+static bool is_searched(struct catalog_txn *txn, const struct result_scope *scope, const void *data)
 {
     const struct listing *listing = data;
     struct bytes only = listing->search->query.repository;
 
-    return (only.size == 0 || verdict_counts_in(txn, scope, only)) &&
-           verdict_is_visible(listing->exchange, txn, scope, &listing->subject);
+    return (only.size == 0 || result_counts_in(txn, scope, only)) &&
+           result_is_visible(listing->exchange, txn, scope, &listing->subject);
 }
 
 /* Visit the facts about the current image or its index. The index's findings are listed only when

@@ -155,9 +155,9 @@ static json_t *offer_json(const struct change_pair *pair, const struct release_o
     json_object_update_new(
         release, json_pack("{s:o, s:o, s:s?, s:o}", "tags", tags_json(offer->tags, offer->n_tags),
                            "tags_left_out", tags_json(offer->left_out, offer->n_left_out), "reason",
-                           offer_verdict_name(offer->verdict), "detail",
+                           offer_decision_name(offer->decision), "detail",
                            json_of_text_or_null(bytes_of_string(offer->why.text))));
-    if (offer->verdict == OFFER_REJECTED) {
+    if (offer->decision == OFFER_REJECTED) {
         add_rejection(pair, offer, release);
     }
     return release;

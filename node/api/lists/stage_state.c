@@ -166,7 +166,7 @@ static enum stage_progress pause_if_late(const struct walking *walking)
 static void count(struct stage_totals *totals, const struct image_state *state)
 {
     totals->images++;
-    totals->failing += state->verdict == REGATE_FAIL;
+    totals->failing += state->result == REGATE_FAIL;
     totals->unknown += state->unknown != NULL;
     totals->unreadable += state->unknown != NULL && strcmp(state->unknown, "unreadable") == 0;
     for (size_t i = 0; i < SEVERITIES; i++) {

@@ -317,9 +317,9 @@ void image_state_find(const struct image_question *question, struct image_state 
                       json_array_size(out->findings) == FINDINGS_LISTED;
     }
     image.asker = &asker;
-    out->verdict = regate_decide(&image, out->gates);
+    out->result = regate_decide(&image, out->gates);
     out->unknown = gap_of(&reading, scan, out->is_image);
-    if (out->unknown == NULL && out->verdict == REGATE_UNKNOWN) {
+    if (out->unknown == NULL && out->result == REGATE_UNKNOWN) {
         out->unknown = "undecided";
     }
     json_decref(counts);

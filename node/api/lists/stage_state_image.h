@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* The state of one image in a stage today: its vulnerabilities, and the verdict of the stage's
+/* The state of one image in a stage today: its vulnerabilities, and the result of the stage's
  * evidence gates. */
 
 struct pipeline;
@@ -28,7 +28,7 @@ struct image_state {
     /* Why the image may have more vulnerabilities than counts, or why its gates are undecided: the
      * field "unknown" of StageImage in docs/openapi.yaml. NULL: everything is known. */
     const char *unknown;
-    enum regate_verdict verdict;
+    enum regate_result result;
     json_t *gates;    /* See regate_decide(). */
     json_t *findings; /* A list; NULL if n_listed is 0. */
     bool is_cut;      /* The list lacks some findings of the requested severities. */

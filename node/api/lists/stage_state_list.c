@@ -43,10 +43,10 @@ static json_t *counts_json(const struct image_state *state)
 static json_t *image_json(const struct stage_listing *listing, const struct regate *image,
                           const struct image_state *state)
 {
-    static const char *const verdicts[] = {[REGATE_UNCHECKED] = "unchecked",
-                                           [REGATE_PASS] = "pass",
-                                           [REGATE_UNKNOWN] = "unknown",
-                                           [REGATE_FAIL] = "fail"};
+    static const char *const results[] = {[REGATE_UNCHECKED] = "unchecked",
+                                          [REGATE_PASS] = "pass",
+                                          [REGATE_UNKNOWN] = "unknown",
+                                          [REGATE_FAIL] = "fail"};
     const struct tags_view in = {image->txn, listing->access, image->repository};
     json_t *tags = json_array(), *holders = json_array();
 
@@ -56,7 +56,7 @@ static json_t *image_json(const struct stage_listing *listing, const struct rega
                      json_of_text(image->repository), "digest", json_of_digest(image->digest),
                      "version", image_version_json(&in, image->digest), "tags", tags, "runs_in",
                      holders, "is_image", (int)state->is_image, "counts", counts_json(state),
-                     "unknown", state->unknown, "verdict", verdicts[state->verdict], "gates",
+                     "unknown", state->unknown, "verdict", results[state->result], "gates",
                      state->gates, "findings", state->findings, "is_cut", (int)state->is_cut);
 }
 
@@ -69,7 +69,7 @@ static bool is_wanted(const struct stage_listing *listing, const struct stage *s
 
     return !listing->is_summary &&
            (n_listed == 0 || image_state_count(state, n_listed) > 0 || state->unknown != NULL) &&
-           (!listing->is_failing || state->verdict >= REGATE_UNKNOWN ||
+           (!listing->is_failing || state->result >= REGATE_UNKNOWN ||
             (state->unknown != NULL && stage_has_scan_gate(stage)));
 }
 

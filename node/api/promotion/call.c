@@ -159,11 +159,11 @@ static unsigned status_of(const struct promotion_call *call, const struct promot
             *code = "FROZEN";
             return 423;
         }
-        if (call->kind == CALL_CREATE && evaluation->verdict == VERDICT_BLOCKED) {
+        if (call->kind == CALL_CREATE && evaluation->result == EVALUATION_BLOCKED) {
             *code = "GATE_FAILED";
             return 412;
         }
-        if (call->kind == CALL_CREATE && evaluation->verdict == VERDICT_MOVED) {
+        if (call->kind == CALL_CREATE && evaluation->result == EVALUATION_MOVED) {
             *code = "TAG_MOVED";
             return 409;
         }

@@ -153,7 +153,7 @@ static void dry_run(struct promotion_call *call)
         error = plan_stage(call, &txn, pipeline, &promotion, &why);
     }
     if (error == OK && load_achieved(call, &txn, pipeline, &promotion)) {
-        evaluation = (struct evaluation){.verdict = VERDICT_CLOSED, .code = ""};
+        evaluation = (struct evaluation){.result = EVALUATION_CLOSED, .code = ""};
     } else if (error == OK) {
         evaluate_planned(&txn, pipeline, &promotion,
                          agreed_time_ms(exchange_worker(call->exchange)), &evaluation);

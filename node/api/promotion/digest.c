@@ -9,7 +9,7 @@
 #include "node/api/promotion/hold_rights.h"
 #include "node/api/promotion/visible.h"
 #include "node/api/readable.h"
-#include "node/api/verdicts.h"
+#include "node/api/result_visibility.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "promotion/holds/holds.h"
@@ -286,7 +286,7 @@ static json_t *about_json(struct about *about, uint64_t size)
         "{s:o, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:o, s:b, s:b, s:o}", "digest",
         json_of_digest(&about->digest), "size", (json_int_t)size, "repositories",
         about->repositories, "residence", about->residence, "promotions", about->promotions,
-        "statuses", verdict_checks_json(about->exchange, about->txn, &about->digest, BYTES_NONE),
+        "statuses", result_checks_json(about->exchange, about->txn, &about->digest, BYTES_NONE),
         "holds", holds_json(about), "evidence", about->evidence.own, "origins", about->origins,
         "followed", followed_promotions(about->exchange, about->txn, &about->digest), "leases",
         about->leases, "platform_evidence", about->evidence.platforms, "is_platform_evidence_cut",

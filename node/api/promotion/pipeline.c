@@ -174,7 +174,7 @@ static enum error read_condition(struct api_call *call, struct digest *expected)
 static json_t *trial_json(struct api_call *call, const struct pipeline *pipeline, struct bytes id,
                           struct promotion *promotion)
 {
-    struct evaluation now, then = {.verdict = VERDICT_BLOCKED, .code = "PLAN_IMPOSSIBLE"};
+    struct evaluation now, then = {.result = EVALUATION_BLOCKED, .code = "PLAN_IMPOSSIBLE"};
     uint64_t now_ms = agreed_time_ms(call->worker);
     struct reason why = {""};
 
@@ -183,8 +183,8 @@ static json_t *trial_json(struct api_call *call, const struct pipeline *pipeline
         evaluate_planned(call->txn, pipeline, promotion, now_ms, &then);
     }
     return json_pack("{s:o, s:o, s:s, s:s, s:s}", "id", json_of_text(id), "to",
-                     json_of_text(promotion->to), "now", view_verdict(&now), "then",
-                     view_verdict(&then), "code", then.code);
+                     json_of_text(promotion->to), "now", view_evaluation_result(&now), "then",
+                     view_evaluation_result(&then), "code", then.code);
 }
 
 /* The effect that the document would have now. */

@@ -14,7 +14,7 @@
 #include "promotion/record/promotion.h"
 #include "promotion/record/statuses.h"
 #include "promotion/views/view.h"
-#include "store/catalog/content/verdict_scope.h"
+#include "store/catalog/content/result_scope.h"
 #include "store/catalog/stamps.h"
 
 #include <stdlib.h>
@@ -110,8 +110,8 @@ static struct status_record find_report(const struct checks *checks, const struc
     }
     if (newest.time_ms == 0 && !checks->is_all_kept) {
         STATUS_FOR_EACH (status, checks->txn, digest) {
-            if (verdict_reach(checks->txn, &status.scope, checks->promotion->pipeline) !=
-                VERDICT_FOREIGN) {
+            if (result_reach(checks->txn, &status.scope, checks->promotion->pipeline) !=
+                RESULT_FOREIGN) {
                 keep_newer(&status, context, trusted, &newest);
             }
         }

@@ -8,11 +8,11 @@
 #include "node/api/operation.h"
 #include "node/api/promotion/promotion.h"
 #include "node/api/readable.h"
-#include "node/api/verdicts.h"
+#include "node/api/result_visibility.h"
 #include "node/core/route.h"
 #include "node/http/remote_name.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/content/verdict_scope.h"
+#include "store/catalog/content/result_scope.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
 
@@ -99,13 +99,13 @@ static enum error read_repository(struct api_call *call, struct bytes *out)
 }
 
 /* A report under a misspelled name would count nowhere, and a failure would go unnoticed. */
-static enum error check_scope(struct api_call *call, const struct verdict_scope *scope,
+static enum error check_scope(struct api_call *call, const struct result_scope *scope,
                               const struct digest *digest)
 {
     struct manifest_record manifest;
 
-    if (verdict_is_visible(call->exchange, call->txn, scope, digest) &&
-        (verdict_scope_pipeline(scope).size > 0 ||
+    if (result_is_visible(call->exchange, call->txn, scope, digest) &&
+        (result_scope_pipeline(scope).size > 0 ||
          catalog_manifest(call->txn, scope->repository, digest, &manifest) == OK)) {
         return OK;
     }
@@ -118,13 +118,13 @@ static enum error check_scope(struct api_call *call, const struct verdict_scope 
 static enum error propose_report(struct api_call *call, const struct report *report,
                                  struct bytes repository)
 {
-    struct verdict_scope scope = {.renames = 0};
+    struct result_scope scope = {.renames = 0};
     struct buffer memory = {0};
     enum error error = OK;
 
     /* Until all members can store a scope, a report is about the digest alone. */
     if (repository.size > 0 && catalog_level(call->txn) >= LEVEL_9) {
-        scope = verdict_scope_of(call->txn, repository, &memory);
+        scope = result_scope_of(call->txn, repository, &memory);
         error = check_scope(call, &scope, &report->digest);
     }
     if (error == OK) {
@@ -134,7 +134,7 @@ static enum error propose_report(struct api_call *call, const struct report *rep
         call->answer = json_pack("{s:o, s:o, s:s}", "digest", json_of_digest(&report->digest),
                                  "context", json_of_text(report->context), "state",
                                  status_state_name(report->state));
-        verdict_show_scope(&scope, call->answer);
+        result_show_scope(&scope, call->answer);
     }
     buffer_release(&memory);
     return error;
@@ -176,7 +176,7 @@ static enum error statuses_list(struct api_call *call)
     call->answer =
         json_pack("{s:o, s:o}", "digest", json_of_digest(&digest), "statuses",
                   digest_is_readable(call->exchange, call->txn, &digest)
-                      ? verdict_checks_json(call->exchange, call->txn, &digest, repository)
+                      ? result_checks_json(call->exchange, call->txn, &digest, repository)
                       : json_array());
     return OK;
 }

@@ -12,7 +12,7 @@
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
-#include "promotion/retention/verdict.h"
+#include "promotion/retention/deletion.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
@@ -177,7 +177,7 @@ static enum error unused_delete(struct api_call *call, const struct digest *dige
     request->since_ms = catalog_last_stamp(call->txn) + 1;
     request->sum = (struct removal_result){.is_done = true};
     if (untagged_ms != 0 &&
-        deletion_verdict(&question, call->name, BYTES_NONE, digest, NULL).reason ==
+        deletion_decide(&question, call->name, BYTES_NONE, digest, NULL).reason ==
             KEEP_REASON_NONE) {
         request->sum.manifests = 1;
         command_manifest_delete_untagged(call->command, call->id, call->actor, call->name, digest,

@@ -13,7 +13,7 @@
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "node/http/remote_name.h"
-#include "promotion/retention/verdict.h"
+#include "promotion/retention/deletion.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/cached/evictions.h"
 #include "store/catalog/content/deleted.h"
@@ -367,14 +367,14 @@ static enum error undelete_all(struct api_call *call)
 static json_t *untagged_json(struct deletion *deletion, const struct untagged *untagged,
                              const struct manifest_record *manifest)
 {
-    struct keep_verdict verdict =
-        deletion_verdict(deletion, untagged->repository, BYTES_NONE, &untagged->digest, NULL);
+    struct keep_decision decision =
+        deletion_decide(deletion, untagged->repository, BYTES_NONE, &untagged->digest, NULL);
 
     return json_pack(
         "{s:o, s:o, s:o, s:I, s:o, s:o}", "repository", json_of_text(untagged->repository),
         "digest", json_of_digest(&untagged->digest), "since",
         stamp_json(deletion->txn, untagged->since_ms), "size", (json_int_t)manifest->size,
-        "media_type", json_of_text(manifest->media_type), "until", json_of_time(verdict.until_ms));
+        "media_type", json_of_text(manifest->media_type), "until", json_of_time(decision.until_ms));
 }
 
 static enum error untagged_list(struct api_call *call)

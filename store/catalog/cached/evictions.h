@@ -36,7 +36,7 @@ struct eviction {
 };
 
 /* Why the manifest cannot be evicted for space, at the time of day now_ms. This is the part of
- * deletion_verdict() (promotion/retention/verdict.h) that the apply function of a push needs. */
+ * deletion_decide() (promotion/retention/deletion.h) that the apply function of a push needs. */
 enum keep_reason eviction_keep_reason(struct catalog_txn *txn, struct bytes repository,
                                       const struct digest *digest, uint64_t now_ms);
 

@@ -10,8 +10,8 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/index_parts.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/content/result_scope.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/content/verdict_scope.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
@@ -46,7 +46,7 @@ static void kept_evidence_unpack(struct bytes value, struct kept_evidence *out)
     unpack_start(&in, value);
     unpack_array_of(&in, 3);
     unpack_digest(&in, &out->evidence);
-    verdict_scope_unpack(&in, &out->scope);
+    result_scope_unpack(&in, &out->scope);
     out->layers = unpack_raw(&in);
     record_check(&in, TABLE_EVIDENCE);
 }
@@ -69,7 +69,7 @@ bool kept_evidence_next(struct table_cursor *cursor, struct kept_evidence *out)
 }
 
 bool evidence_has_scope(struct catalog_txn *txn, const struct digest *subject,
-                        const struct digest *evidence, verdict_scope_filter accepts,
+                        const struct digest *evidence, result_scope_filter accepts,
                         const void *data)
 {
     struct kept_evidence kept;
@@ -82,7 +82,7 @@ bool evidence_has_scope(struct catalog_txn *txn, const struct digest *subject,
     }
     CONTENT_USER_FOR_EACH (repository, txn, evidence) {
         struct buffer memory;
-        struct verdict_scope scope = verdict_scope_of(txn, repository, &memory);
+        struct result_scope scope = result_scope_of(txn, repository, &memory);
         bool is_accepted = accepts(txn, &scope, data);
 
         buffer_release(&memory);
@@ -200,17 +200,17 @@ static bool includes(const struct layers *whole, const struct layers *part)
 }
 
 static struct table_key key_of(const struct digest *subject, const struct digest *evidence,
-                               const struct verdict_scope *scope)
+                               const struct result_scope *scope)
 {
     struct table_key key = prefix_of(subject, evidence);
-    struct digest id = verdict_scope_id(scope);
+    struct digest id = result_scope_id(scope);
 
     table_key_add_digest(&key, &id);
     return key;
 }
 
 static void save(struct catalog_txn *txn, const struct digest *subject,
-                 const struct digest *evidence, const struct verdict_scope *scope,
+                 const struct digest *evidence, const struct result_scope *scope,
                  const struct layers *layers)
 {
     struct table_key key = key_of(subject, evidence, scope);
@@ -223,7 +223,7 @@ static void save(struct catalog_txn *txn, const struct digest *subject,
     buffer_init(&value, SIZE_MAX / 8);
     pack_array(&value, 3);
     pack_digest(&value, evidence);
-    verdict_scope_pack(&value, scope);
+    result_scope_pack(&value, scope);
     pack_array(&value, layers->n);
     for (size_t i = 0; i < layers->n; i++) {
         pack_digest(&value, &layers->digests[i]);
@@ -240,15 +240,15 @@ static void keep(struct catalog_txn *txn, struct bytes repository, const struct 
                  const struct digest *added, const struct digest *removed)
 {
     struct layers added_layers, removed_layers;
-    struct verdict_scope scope;
+    struct result_scope scope;
     struct blob_record blob;
     struct buffer memory;
 
     if (catalog_level(txn) < LEVEL_9 || catalog_blob(txn, subject, &blob) != OK) {
         return;
     }
-    scope = verdict_scope_of(txn, repository, &memory);
-    if (verdict_scope_pipeline(&scope).size > 0) {
+    scope = result_scope_of(txn, repository, &memory);
+    if (result_scope_pipeline(&scope).size > 0) {
         bool keeps_added = added != NULL &&
                            list_layers(txn, repository, subject, added, &added_layers);
 

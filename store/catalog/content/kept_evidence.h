@@ -3,7 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/digest.h"
-#include "store/catalog/content/verdict_scope.h"
+#include "store/catalog/content/result_scope.h"
 #include "store/catalog/table.h"
 
 /* Kept evidence: an attachment that was pushed to a repository of a pipeline, or deleted from one.
@@ -17,8 +17,8 @@
 
 struct kept_evidence {
     struct digest evidence;
-    struct verdict_scope scope; /* Where it was attached. */
-    struct bytes layers;        /* A packed array of digests. */
+    struct result_scope scope; /* Where it was attached. */
+    struct bytes layers;       /* A packed array of digests. */
 };
 
 /* The kept evidence about a subject, in all scopes. Borrowed from the transaction. */
@@ -32,10 +32,10 @@ struct table_cursor kept_evidence_cursor(struct catalog_txn *txn, const struct d
 bool kept_evidence_next(struct table_cursor *cursor, struct kept_evidence *out);
 
 /* True if the evidence is in a repository, or is kept for one, whose scope is accepted. */
-typedef bool (*verdict_scope_filter)(struct catalog_txn *txn, const struct verdict_scope *scope,
-                                     const void *data);
+typedef bool (*result_scope_filter)(struct catalog_txn *txn, const struct result_scope *scope,
+                                    const void *data);
 bool evidence_has_scope(struct catalog_txn *txn, const struct digest *subject,
-                        const struct digest *evidence, verdict_scope_filter accepts,
+                        const struct digest *evidence, result_scope_filter accepts,
                         const void *data);
 
 /* The start of keys in TABLE_EVIDENCE whose records last as long as the subject. kind is a short

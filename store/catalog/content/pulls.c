@@ -68,7 +68,7 @@ uint64_t image_last_pull(struct catalog_txn *txn, struct bytes repository,
             last_ms = pulled_ms;
         }
     }
-    /* Parts that the walk did not reach get a verdict of their own before they are deleted. */
+    /* Parts that the walk did not reach get a decision of their own before they are deleted. */
     (void)(image_cursor_close(&cursor, NULL) == OK);
     return last_ms;
 }

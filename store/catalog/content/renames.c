@@ -22,8 +22,8 @@
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/repository_record.h"
+#include "store/catalog/content/result_scope.h"
 #include "store/catalog/content/rules.h"
-#include "store/catalog/content/verdict_scope.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
@@ -288,7 +288,7 @@ static void repository_rename(const struct command_context *context, struct byte
     CHECK(error == OK);
     repository_store(txn, to, &record);
     repository_pulls_move(txn, from, to);
-    verdict_scopes_rename(txn, from, to);
+    result_scopes_rename(txn, from, to);
     if (!catalog_same_stage(txn, from, to)) {
         repository_enter(txn, to, context->stamp_ms);
     }

@@ -11,7 +11,7 @@
 #include "base/tls/tls_clock.h"
 #include "base/tls/tls_context.h"
 #include "base/tls/tls_session.h"
-#include "node/cluster/data_verdict.h"
+#include "node/cluster/data_state.h"
 #include "node/cluster/files.h"
 #include "node/cluster/tls_identity.h"
 #include "node/core/client_tls.h"
@@ -258,12 +258,12 @@ static enum error become_member(const struct host *host, struct cluster_files *f
 static enum error open_files(const struct host *host, struct cluster_files *files,
                              struct reason *why)
 {
-    struct data_verdict verdict;
+    struct data_state data_state;
     char directory[32];
 
     host_directory(host, directory);
-    data_verdict_read(directory, &verdict);
-    if (!data_verdict_is_vacant(&verdict)) {
+    data_state_read(directory, &data_state);
+    if (!data_state_is_vacant(&data_state)) {
         return cluster_files_open(directory, files, why);
     }
     cluster_files_init(files);

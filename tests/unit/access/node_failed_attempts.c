@@ -7,8 +7,8 @@ static struct guess guess_of(uint8_t person, uint8_t password)
     return (struct guess){.person = {person, 1}, .password = {password, 1}};
 }
 
-static enum guess_verdict judge(const struct failed_attempts *failed_attempts, uint8_t password,
-                                uint64_t now_ms)
+static enum guess_decision judge(const struct failed_attempts *failed_attempts, uint8_t password,
+                                 uint64_t now_ms)
 {
     struct guess guess = guess_of(1, password);
     uint64_t retry_ms;

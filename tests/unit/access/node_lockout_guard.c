@@ -34,7 +34,7 @@ static void judged_cb(struct guess_vote *vote)
     struct login *login = vote->data;
     bool is_right = vote->guess.password[0] == RIGHT;
 
-    if (vote->verdict == GUESS_NEW) {
+    if (vote->decision == GUESS_NEW) {
         pthread_mutex_lock(&directory.lock);
         directory.n_asked++;
         directory.n_wrong = is_right ? 0 : directory.n_wrong + 1;
@@ -72,14 +72,14 @@ static void start(struct login *login, unsigned node, uint8_t person, uint8_t pa
     mailbox_post(&login->node->worker.mailbox, &login->task);
 }
 
-static enum guess_verdict end(struct login *login)
+static enum guess_decision end(struct login *login)
 {
     uv_sem_wait(&login->done);
     uv_sem_destroy(&login->done);
-    return login->vote.verdict;
+    return login->vote.decision;
 }
 
-static enum guess_verdict try(unsigned node, uint8_t person, uint8_t password)
+static enum guess_decision try(unsigned node, uint8_t person, uint8_t password)
 {
     struct login login;
 

@@ -45,7 +45,7 @@ static void test_sign_on__asks_for_what_an_id_token_leaves_out(void **state)
 
 /* Wherever a secret, a line's end or a cut falls, the quote is one short line without the secret.
  */
-static void test_sign_on__an_address_keeps_its_own_verdict(void **state)
+static void test_sign_on__an_address_keeps_its_own_decision(void **state)
 {
     static const struct {
         const char *claims, *userinfo;
@@ -95,7 +95,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_sign_on__asks_for_what_an_id_token_leaves_out),
-        cmocka_unit_test(test_sign_on__an_address_keeps_its_own_verdict),
+        cmocka_unit_test(test_sign_on__an_address_keeps_its_own_decision),
         cmocka_unit_test(test_sign_on__quotes_are_safe),
     };
 

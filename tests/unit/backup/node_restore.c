@@ -4,7 +4,7 @@
 #include "base/durable.h"
 #include "base/error.h"
 #include "node/cluster/data_path.h"
-#include "node/cluster/data_verdict.h"
+#include "node/cluster/data_state.h"
 #include "node/cluster/files.h"
 #include "node/cluster/restore.h"
 #include "store/blobs/place.h"
@@ -212,7 +212,7 @@ static void test_restore__makes_a_node_that_opens(void **state)
 static void test_restore__goes_on_after_it_was_cut_short(void **state)
 {
     struct place *place = *state;
-    struct data_verdict found;
+    struct data_state found;
     struct cluster_restore restore;
     struct backup backup;
     uint64_t n_missing;
@@ -222,8 +222,8 @@ static void test_restore__goes_on_after_it_was_cut_short(void **state)
     save(place, &restore, "image");
     cluster_restore_release(&restore);
     /* Nobody else takes the directory meanwhile. */
-    data_verdict_read(place->directory, &found);
-    assert_int_equal(data_verdict_check_vacant(&found, "", &place->why), ERROR_FOREIGN);
+    data_state_read(place->directory, &found);
+    assert_int_equal(data_state_check_vacant(&found, "", &place->why), ERROR_FOREIGN);
     assert_non_null(strstr(place->why.text, "Run the same command again"));
 
     assert_int_equal(begin(place, &restore, &backup), OK);

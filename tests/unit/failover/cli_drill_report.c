@@ -222,7 +222,7 @@ static void test_drill_report__what_could_not_be_read_is_no_pass(void **state)
     json_decref(report);
 }
 
-static void test_drill_report__the_verdict_keeps_the_limits(void **state)
+static void test_drill_report__the_result_keeps_the_limits(void **state)
 {
     const struct drill_limits wide = {UINT64_MAX, UINT64_MAX, UINT64_MAX};
     const struct drill_limits narrow = {1499, UINT64_MAX, 0};
@@ -301,7 +301,7 @@ int main(void)
         cmocka_unit_test(test_drill_report__a_step_without_proof_is_no_pass),
         cmocka_unit_test(test_drill_measure__counts_and_percentiles),
         cmocka_unit_test(test_drill_report__what_could_not_be_read_is_no_pass),
-        cmocka_unit_test(test_drill_report__the_verdict_keeps_the_limits),
+        cmocka_unit_test(test_drill_report__the_result_keeps_the_limits),
         cmocka_unit_test(test_drill_report__pages_escape_what_others_wrote),
         cmocka_unit_test(test_drill_report__strange_documents_do_no_harm),
     };

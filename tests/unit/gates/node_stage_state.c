@@ -94,11 +94,11 @@ static struct image_state state_of(struct catalog_fixture *fixture, const struct
 }
 
 /* reason: of the exception that marks the only finding; "": none. Releases the state. */
-static void assert_state(struct image_state state, enum regate_verdict verdict, const char *reason)
+static void assert_state(struct image_state state, enum regate_result result, const char *reason)
 {
     const json_t *exception = json_object_get(json_array_get(state.findings, 0), "exception");
 
-    assert_int_equal(state.verdict, verdict);
+    assert_int_equal(state.result, result);
     assert_int_equal(image_state_count(&state, SEVERITIES), 1);
     assert_int_equal(json_array_size(state.findings), 1);
     assert_true(bytes_equal_string(json_member_bytes(exception, "reason"), reason));
@@ -127,7 +127,7 @@ static void test_unreadable_findings__are_unknown_and_not_cached(void **state)
     struct image_state found = state_of(fixture, &image, NULL, 0);
 
     assert_string_equal(found.unknown, "unreadable");
-    assert_int_equal(found.verdict, REGATE_UNKNOWN);
+    assert_int_equal(found.result, REGATE_UNKNOWN);
     assert_true(found.is_cut);
     image_state_release(&found);
     assert_state(state_of(fixture, &image, details, 0), REGATE_FAIL, "");
@@ -155,7 +155,7 @@ static void test_result__is_unknown_when_its_database_is_old(void **state)
     struct image_state found = state_of(fixture, &image, NULL, 0);
 
     assert_null(found.unknown);
-    assert_int_equal(found.verdict, REGATE_UNCHECKED);
+    assert_int_equal(found.result, REGATE_UNCHECKED);
     image_state_release(&found);
     found = state_of(fixture, &image, NULL, HOUR_MS * 24 * 365);
     assert_non_null(found.unknown);

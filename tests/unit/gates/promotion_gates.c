@@ -465,7 +465,7 @@ static void test_mode__warns(void **state)
     evaluate_stored(&txn, &promotion, fixture->time_ms, &evaluation);
     catalog_read_end(&txn);
     promotion_destroy(&promotion);
-    assert_int_equal(evaluation.verdict, VERDICT_READY);
+    assert_int_equal(evaluation.result, EVALUATION_READY);
     assert_int_equal(evaluation.gates[evaluation.n_gates - 1].result, GATE_WARN);
     assert_string_equal(evaluation.gates[evaluation.n_gates - 1].code, "IMAGE_TOO_LARGE");
     assert_int_equal(shop_commit(fixture, "A").status, OK);

@@ -211,7 +211,7 @@ static void test_window__denied_once(void **state)
     evaluate_stored(&txn, &promotion, fixture->time_ms, &evaluation);
     catalog_read_end(&txn);
     promotion_destroy(&promotion);
-    assert_int_equal(evaluation.verdict, VERDICT_WAITING);
+    assert_int_equal(evaluation.result, EVALUATION_WAITING);
     assert_int_equal(evaluation.gates[evaluation.n_gates - 1].ready_ms, opens);
     fixture->time_ms = opens;
     assert_int_equal(shop_commit(fixture, "A").status, OK);

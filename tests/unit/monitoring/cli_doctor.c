@@ -242,7 +242,7 @@ static void test_cluster__a_full_standby_disk_is_only_a_warning(void **state)
     free(found);
 }
 
-static void test_cluster__the_verdict_decides(void **state)
+static void test_cluster__the_health_decides(void **state)
 {
     (void)state;
     check_worst(CLUSTER(MEMBER("n1", ""), PROBLEM("content_link", "true")), "it is content_link");
@@ -392,7 +392,7 @@ int main(void)
         cmocka_unit_test(test_cluster__a_warning_has_its_own_subject),
         cmocka_unit_test(test_cluster__a_warning_is_known_by_its_code),
         cmocka_unit_test(test_cluster__a_full_standby_disk_is_only_a_warning),
-        cmocka_unit_test(test_cluster__the_verdict_decides),
+        cmocka_unit_test(test_cluster__the_health_decides),
         cmocka_unit_test(test_cluster__one_node_alone_is_no_fault),
         cmocka_unit_test(test_others__what_does_not_answer_is_named),
         cmocka_unit_test(test_member_tls__one_common_host_is_enough),

@@ -1,14 +1,14 @@
 #include "cli/cluster/resident.h"
 #include "tests/lib/test.h"
 
-static struct resident resident_of(enum data_state data, unsigned bits)
+static struct resident resident_of(enum data_kind data, unsigned bits)
 {
     struct resident resident = {
-        .verdict = {.directory = "data",
-                    .state = data,
-                    .error = data == DATA_MEMBER ? OK : ERROR_FOREIGN,
-                    .has_identity = data >= DATA_MEMBER,
-                    .identity = {.name = "old", .raft_address = "a:1", .data_address = "a:2"}},
+        .data_state = {.directory = "data",
+                       .kind = data,
+                       .error = data == DATA_MEMBER ? OK : ERROR_FOREIGN,
+                       .has_identity = data >= DATA_MEMBER,
+                       .identity = {.name = "old", .raft_address = "a:1", .data_address = "a:2"}},
         .config_file = "",
         .is_ours = data >= DATA_MEMBER && (bits & 1) != 0,
         .keeps_content = (bits & 2) != 0,
@@ -29,7 +29,7 @@ static struct resident resident_of(enum data_state data, unsigned bits)
 
 static void check_fate(const struct resident *resident, enum resident_fate fate)
 {
-    enum data_state data = resident->verdict.state;
+    enum data_kind data = resident->data_state.kind;
 
     assert_true(data != DATA_UNMOUNTED && data != DATA_UNKNOWN && data != DATA_RECOVERING);
     assert_int_equal(fate == RESIDENT_NONE, data <= DATA_GIVEN_UP);
@@ -51,10 +51,10 @@ static void test_join__loses_nothing_and_ignores_nothing(void **state)
     size_t n_accepted = 0;
 
     (void)state;
-    for (enum data_state data = DATA_EMPTY; data <= DATA_CONTRADICTED; data++) {
+    for (enum data_kind data = DATA_EMPTY; data <= DATA_CONTRADICTED; data++) {
         for (unsigned bits = 0; bits < 128; bits++) {
             const struct resident resident = resident_of(data, bits);
-            struct node_identity wanted = resident.verdict.identity;
+            struct node_identity wanted = resident.data_state.identity;
             enum resident_fate fate;
             struct reason why;
 

@@ -1,7 +1,7 @@
 #include "base/bytes.h"
 #include "base/durable.h"
 #include "base/error.h"
-#include "node/cluster/data_verdict.h"
+#include "node/cluster/data_state.h"
 #include "node/cluster/files.h"
 #include "node/cluster/init.h"
 #include "node/cluster/join_token.h"
@@ -129,7 +129,7 @@ static void test_init__leaves_what_is_there_alone(void **state)
 static void test_open__an_init_that_was_cut_short_counts_as_empty(void **state)
 {
     struct fixture *fixture = *state;
-    struct data_verdict found;
+    struct data_state found;
     struct cluster_init init;
     char path[80];
 
@@ -137,15 +137,15 @@ static void test_open__an_init_that_was_cut_short_counts_as_empty(void **state)
     cluster_files_release(&init.files);
     snprintf(path, sizeof path, "%s/node.json", fixture->directory);
     assert_int_equal(unlink(path), 0);
-    data_verdict_read(fixture->directory, &found);
-    assert_int_equal(found.state, DATA_EMPTY);
+    data_state_read(fixture->directory, &found);
+    assert_int_equal(found.kind, DATA_EMPTY);
     make(fixture, &init, fixture->directory);
     cluster_files_release(&init.files);
     /* But not when content is there. */
     assert_int_equal(unlink(path), 0);
     snprintf(path, sizeof path, "%s/blobs", fixture->directory);
     assert_int_equal(durable_write(path, "precious", 0600, BYTES_LITERAL("x"), NULL), OK);
-    data_verdict_read(fixture->directory, &found);
+    data_state_read(fixture->directory, &found);
     assert_int_equal(found.error, ERROR_FOREIGN);
     assert_non_null(strstr(found.finding.text, "blobs"));
 }

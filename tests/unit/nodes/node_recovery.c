@@ -1,7 +1,7 @@
 #include "base/bytes.h"
 #include "base/durable.h"
 #include "base/error.h"
-#include "node/cluster/data_verdict.h"
+#include "node/cluster/data_state.h"
 #include "node/cluster/files.h"
 #include "node/cluster/init.h"
 #include "node/cluster/recover.h"
@@ -139,7 +139,7 @@ static void test_recovery__goes_on_where_it_was_interrupted(void **state)
 {
     (void)state;
     for (int step = 0; step < 4; step++) {
-        struct data_verdict found;
+        struct data_state found;
         struct test_directory directory;
         struct reason why = {""};
 
@@ -155,8 +155,8 @@ static void test_recovery__goes_on_where_it_was_interrupted(void **state)
         if (step > 2) {
             move(directory.path, "recovery/recovered.json", "recovered.json");
         }
-        data_verdict_read(directory.path, &found);
-        assert_int_equal(data_verdict_check_vacant(&found, "", &why), ERROR_FOREIGN);
+        data_state_read(directory.path, &found);
+        assert_int_equal(data_state_check_vacant(&found, "", &why), ERROR_FOREIGN);
         assert_non_null(strstr(why.text, "caisson cluster recover"));
         assert_int_equal(recovery_files_finish(directory.path, NULL), OK);
         assert_recovered(directory.path);
@@ -166,14 +166,14 @@ static void test_recovery__goes_on_where_it_was_interrupted(void **state)
 
 static void test_recovery__one_that_never_got_far_changes_nothing(void **state)
 {
-    struct data_verdict found;
+    struct data_state found;
     struct test_directory directory;
 
     (void)state;
     test_directory_make(&directory);
     make(directory.path);
-    data_verdict_read(directory.path, &found);
-    assert_true(data_verdict_has_member(&found));
+    data_state_read(directory.path, &found);
+    assert_true(data_state_has_member(&found));
     assert_int_equal(recovery_files_drop(directory.path, NULL), OK);
     assert_false(is_there(directory.path, RECOVERY_DIRECTORY));
     assert_text(directory.path, "log/file", "old");

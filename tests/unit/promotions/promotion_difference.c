@@ -164,10 +164,10 @@ static void print_offer(struct buffer *out, const struct release_offer *offer)
         buffer_print(out, "-%s", offer->left_out[i]);
     }
     buffer_append_string(out, offer->is_other_version ? "*" : "");
-    if (offer->verdict != OFFER_INCLUDED) {
-        buffer_print(out, "(%s)", offer_verdict_name(offer->verdict));
+    if (offer->decision != OFFER_INCLUDED) {
+        buffer_print(out, "(%s)", offer_decision_name(offer->decision));
     }
-    assert_true((offer->verdict == OFFER_INCLUDED) == (offer->why.text[0] == '\0'));
+    assert_true((offer->decision == OFFER_INCLUDED) == (offer->why.text[0] == '\0'));
 }
 
 static void print_difference(struct catalog_fixture *fixture, struct buffer *out)

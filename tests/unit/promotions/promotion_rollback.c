@@ -16,8 +16,8 @@
 #include "store/catalog/level.h"
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
+#include "tests/lib/deletion_fixture.h"
 #include "tests/lib/promotion_fixture.h"
-#include "tests/lib/verdict_fixture.h"
 
 /* Going back to what a stage had, and what it had when. */
 

@@ -16,7 +16,7 @@
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
 #include "tests/lib/catalog_fixture.h"
-#include "tests/lib/verdict_fixture.h"
+#include "tests/lib/deletion_fixture.h"
 
 #include <dlfcn.h>
 #include <lmdb.h>

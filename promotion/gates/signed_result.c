@@ -20,7 +20,7 @@
  * The newest statement of each signer counts, and one "no" is enough to fail: a later failure
  * revokes an earlier success. */
 
-struct verdict_settings {
+struct result_settings {
     struct evidence_rule rule;
     bool allows_warnings;
 };
@@ -28,7 +28,7 @@ struct verdict_settings {
 static enum error parse_tests(const struct gate_document *document, struct gate *gate,
                               struct reason *why)
 {
-    struct verdict_settings *settings = gate->settings = memory_zero(sizeof *settings);
+    struct result_settings *settings = gate->settings = memory_zero(sizeof *settings);
     enum error error = evidence_rule_parse(document, "signers", &settings->rule, why);
 
     settings->allows_warnings = true;
@@ -41,7 +41,7 @@ static enum error parse_tests(const struct gate_document *document, struct gate 
 static enum error parse_review(const struct gate_document *document, struct gate *gate,
                                struct reason *why)
 {
-    struct verdict_settings *settings = gate->settings = memory_zero(sizeof *settings);
+    struct result_settings *settings = gate->settings = memory_zero(sizeof *settings);
 
     settings->rule.is_veto = true;
     return evidence_rule_parse(document, "signers", &settings->rule, why);
@@ -80,7 +80,7 @@ static bool is_agreed(struct evidence_case *one, evidence_choice is_wanted, evid
 
 static void judge_test(struct evidence_case *one, const struct evidence_fact *fact)
 {
-    const struct verdict_settings *settings = one->input->gate->settings;
+    const struct result_settings *settings = one->input->gate->settings;
     json_t *details = fact_details(one, fact);
     const char *result = json_member_string(details, "result");
     const json_t *failed = json_object_get(details, "failedTests");
@@ -131,14 +131,14 @@ static void check_review(struct evidence_case *one)
 
 static void decide_tests(const struct gate_input *input, struct gate_outcome *out)
 {
-    const struct verdict_settings *settings = input->gate->settings;
+    const struct result_settings *settings = input->gate->settings;
 
     evidence_decide(input, &settings->rule, check_tests, out);
 }
 
 static void decide_review(const struct gate_input *input, struct gate_outcome *out)
 {
-    const struct verdict_settings *settings = input->gate->settings;
+    const struct result_settings *settings = input->gate->settings;
 
     evidence_decide(input, &settings->rule, check_review, out);
 }

@@ -1,9 +1,9 @@
-#ifndef NODE_API_CLUSTER_VERDICT_FACTS_H
-#define NODE_API_CLUSTER_VERDICT_FACTS_H
+#ifndef NODE_API_CLUSTER_CLUSTER_HEALTH_FACTS_H
+#define NODE_API_CLUSTER_CLUSTER_HEALTH_FACTS_H
 
 #include "node/api/cluster/cluster_view.h"
 
-/* What the parts of the verdict know about each member. */
+/* What the parts of the health know about each member. */
 
 /* A member of the catalog, joined with what the log knows of it. It borrows from the view. */
 struct node_facts {
@@ -21,8 +21,8 @@ struct node_facts {
 };
 
 /* Writes the facts of the members of one site, and returns their number. No other part of the
- * verdict decides which members count. */
-size_t verdict_gather(const struct cluster_view *view, bool is_standby,
-                      struct node_facts out[CONSENSUS_MEMBERS_MAX]);
+ * health decides which members count. */
+size_t cluster_health_gather(const struct cluster_view *view, bool is_standby,
+                             struct node_facts out[CONSENSUS_MEMBERS_MAX]);
 
 #endif

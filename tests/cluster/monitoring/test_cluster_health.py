@@ -1,5 +1,5 @@
 """Every node gives the same verdict on the cluster.
-tests/nemesis/monitoring/test_verdict_faults.py breaks networks and disks."""
+tests/nemesis/monitoring/test_cluster_health_faults.py breaks networks and disks."""
 import concurrent.futures
 import os
 import re

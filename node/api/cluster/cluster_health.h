@@ -1,5 +1,5 @@
-#ifndef NODE_API_CLUSTER_VERDICT_H
-#define NODE_API_CLUSTER_VERDICT_H
+#ifndef NODE_API_CLUSTER_CLUSTER_HEALTH_H
+#define NODE_API_CLUSTER_CLUSTER_HEALTH_H
 
 #include "store/catalog/members.h"
 
@@ -9,14 +9,14 @@
 
 /* The cluster's problems, and whether any one node or zone may go. It rests on what each member
  * reports about itself (raft/health.h, node/api/cluster/health_reporter.h), so nodes that get the
- * same reports give the same verdict. A missing or old report is a problem, too. */
+ * same reports give the same health. A missing or old report is a problem, too. */
 
 struct cluster_view;
 
-#define VERDICT_PROBLEMS_MAX 32
-#define VERDICT_TEXT_MAX     320
+#define CLUSTER_HEALTH_PROBLEMS_MAX 32
+#define CLUSTER_HEALTH_TEXT_MAX     320
 /* A report is made four times a second, and sent once a second. */
-#define VERDICT_REPORT_COUNTS_MS 5000u
+#define CLUSTER_HEALTH_REPORT_COUNTS_MS 5000u
 
 enum problem_kind {
     PROBLEM_NO_QUORUM,
@@ -60,10 +60,10 @@ struct problem {
     enum problem_kind kind;
     uint64_t member; /* 0: it is the cluster's. */
     uint64_t other;  /* For a link: the member that is not reached; otherwise 0. */
-    char text[VERDICT_TEXT_MAX];
+    char text[CLUSTER_HEALTH_TEXT_MAX];
 };
 
-enum verdict_answer { VERDICT_UNKNOWN, VERDICT_NO, VERDICT_YES };
+enum health_answer { HEALTH_ANSWER_UNKNOWN, HEALTH_ANSWER_NO, HEALTH_ANSWER_YES };
 
 struct zone_summary {
     char name[ZONE_NAME_MAX + 1]; /* "": a member without a zone, which is a zone of its own. */
@@ -73,32 +73,34 @@ struct zone_summary {
     size_t n_running, n_with_room, n_witnesses;
 };
 
-struct zone_verdict {
+struct zone_health {
     struct zone_summary list[MEMBERS_MAX]; /* In the order in which their first members joined. */
     size_t n;                              /* 0: no member has a zone, and nothing was judged. */
     /* Without any one zone, would the others still accept a layer and a tag, and have all content?
      */
-    enum verdict_answer can_lose_a_zone;
-    char why[2 * VERDICT_TEXT_MAX];
+    enum health_answer can_lose_a_zone;
+    char why[2 * CLUSTER_HEALTH_TEXT_MAX];
 };
 
-struct verdict {
+struct cluster_health {
     /* Without any one node, would the others still accept a layer and a tag, and have all content?
      */
-    enum verdict_answer can_lose_a_node;
-    char why[VERDICT_TEXT_MAX];
-    struct problem problems[VERDICT_PROBLEMS_MAX]; /* Causes before effects; the rest is cut off. */
+    enum health_answer can_lose_a_node;
+    char why[CLUSTER_HEALTH_TEXT_MAX];
+    struct problem
+        problems[CLUSTER_HEALTH_PROBLEMS_MAX]; /* Causes before effects; the rest is cut off. */
     size_t n_problems;
     unsigned counts[PROBLEM_KINDS_N]; /* Including those that were cut off. */
-    struct zone_verdict zones;
+    struct zone_health zones;
 };
 
-/* Pure. Reads all of the view except its verdict, which out may be. */
-void verdict_judge(const struct cluster_view *view, struct verdict *out);
+/* Pure. Reads all of the view except its health, which out may be. */
+void cluster_health_judge(const struct cluster_view *view, struct cluster_health *out);
 /* "yes", "no" or "unknown". */
-const char *verdict_answer_name(enum verdict_answer answer);
+const char *health_answer_name(enum health_answer answer);
 /* The first link between this member and another running, healthy one that is broken or untried;
- * NULL: none. Borrowed from the verdict. */
-const struct problem *verdict_link_problem(const struct verdict *verdict, uint64_t member);
+ * NULL: none. Borrowed from the health. */
+const struct problem *cluster_health_link_problem(const struct cluster_health *health,
+                                                  uint64_t member);
 
 #endif

@@ -3,12 +3,12 @@
  * the copies of a push. One broken link is a "no" also in a large cluster: which pushes it stops
  * depends on who leads next, and on where their content belongs. */
 
-#include "node/api/cluster/verdict.h"
+#include "node/api/cluster/cluster_health.h"
 
 #include "base/text/duration.h"
+#include "node/api/cluster/cluster_health_facts.h"
+#include "node/api/cluster/cluster_health_zones.h"
 #include "node/api/cluster/cluster_view.h"
-#include "node/api/cluster/verdict_facts.h"
-#include "node/api/cluster/verdict_zones.h"
 #include "node/core/control/troubles.h"
 #include "raft/consensus.h"
 
@@ -119,14 +119,14 @@ struct judge {
     size_t n;
     size_t n_voters;  /* The members of this site that vote now. */
     size_t n_storage; /* The members that do not vote, and are not meant to. */
-    struct verdict *out;
+    struct cluster_health *out;
 };
 
 /* --- facts ------------------------------------------------------------------------------------ */
 
 static void gather(struct judge *judge)
 {
-    judge->n = verdict_gather(judge->view, judge->is_standby, judge->nodes);
+    judge->n = cluster_health_gather(judge->view, judge->is_standby, judge->nodes);
     for (size_t i = 0; i < judge->n; i++) {
         const struct node_facts *node = &judge->nodes[i];
 
@@ -145,11 +145,11 @@ static const char *port_of(const char *address)
 /* --- the list --------------------------------------------------------------------------------- */
 
 /* The first "no" stands. It replaces an "unknown". */
-static void conclude(struct verdict *verdict, enum verdict_answer given, const char *why)
+static void conclude(struct cluster_health *health, enum health_answer given, const char *why)
 {
-    if (verdict->can_lose_a_node != VERDICT_NO && verdict->can_lose_a_node != given) {
-        verdict->can_lose_a_node = given;
-        snprintf(verdict->why, sizeof verdict->why, "%s", why);
+    if (health->can_lose_a_node != HEALTH_ANSWER_NO && health->can_lose_a_node != given) {
+        health->can_lose_a_node = given;
+        snprintf(health->why, sizeof health->why, "%s", why);
     }
 }
 
@@ -161,7 +161,7 @@ __attribute__((format(printf, 5, 6))) static void add(struct judge *judge, enum 
     struct problem problem = {.kind = kind,
                               .member = node != NULL ? node->member->id : 0,
                               .other = other != NULL ? other->member->id : 0};
-    struct verdict *verdict = judge->out;
+    struct cluster_health *health = judge->out;
     va_list arguments;
 
     va_start(arguments, format);
@@ -178,12 +178,13 @@ __attribute__((format(printf, 5, 6))) static void add(struct judge *judge, enum 
         kind != PROBLEM_STATES_DIFFER && kind != PROBLEM_UNKNOWN) {
         problem.kind = PROBLEM_STANDBY_NODE;
     }
-    verdict->counts[problem.kind]++;
-    if (verdict->n_problems < VERDICT_PROBLEMS_MAX) {
-        verdict->problems[verdict->n_problems++] = problem;
+    health->counts[problem.kind]++;
+    if (health->n_problems < CLUSTER_HEALTH_PROBLEMS_MAX) {
+        health->problems[health->n_problems++] = problem;
     }
     if (!judge->is_standby && kind != PROBLEM_NO_ROOM && kind != PROBLEM_NO_ROOM_FOR_COPIES) {
-        conclude(verdict, kind == PROBLEM_UNKNOWN ? VERDICT_UNKNOWN : VERDICT_NO, problem.text);
+        conclude(health, kind == PROBLEM_UNKNOWN ? HEALTH_ANSWER_UNKNOWN : HEALTH_ANSWER_NO,
+                 problem.text);
     }
 }
 
@@ -345,7 +346,7 @@ static void judge_disks(struct judge *judge)
     struct votes votes = {0};
 
     count_votes(judge->nodes, judge->n, &votes);
-    count_votes(standby, verdict_gather(judge->view, true, standby), &votes);
+    count_votes(standby, cluster_health_gather(judge->view, true, standby), &votes);
     if (votes.n_bad > 0 && votes.n + judge->n_storage > 1 && votes.n_storing <= votes.n / 2) {
         add(judge, PROBLEM_TOO_FEW_DISKS, NULL, NULL,
             "pushes and all other changes are refused: %zu of %zu %s can store them, and %zu "
@@ -645,7 +646,7 @@ static void judge_rest(const struct judge *judge)
 {
     const struct cluster_view *view = judge->view;
     size_t n_with_room = 0, n_left;
-    char why[VERDICT_TEXT_MAX];
+    char why[CLUSTER_HEALTH_TEXT_MAX];
     const char *full = NULL, *voter = "";
 
     for (size_t i = 0; i < judge->n; i++) {
@@ -684,7 +685,7 @@ static void judge_rest(const struct judge *judge)
     } else {
         return;
     }
-    conclude(judge->out, VERDICT_NO, why);
+    conclude(judge->out, HEALTH_ANSWER_NO, why);
 }
 
 static void explain_yes(const struct judge *judge)
@@ -706,10 +707,11 @@ static void explain_yes(const struct judge *judge)
         }
     }
     if (old == NULL) {
-        snprintf(why, VERDICT_TEXT_MAX, "all %zu voters%s are healthy and reach each other, %s",
-                 judge->n_voters, storage, copies);
+        snprintf(why, CLUSTER_HEALTH_TEXT_MAX,
+                 "all %zu voters%s are healthy and reach each other, %s", judge->n_voters, storage,
+                 copies);
     } else {
-        snprintf(why, VERDICT_TEXT_MAX,
+        snprintf(why, CLUSTER_HEALTH_TEXT_MAX,
                  "all %zu voters%s reachable, %s; nodes of an earlier version, such as %s, do not "
                  "report on their disks and connections, and were only checked from the others",
                  judge->n_voters, storage, copies, old);
@@ -718,21 +720,22 @@ static void explain_yes(const struct judge *judge)
 
 /* --- public ----------------------------------------------------------------------------------- */
 
-void verdict_judge(const struct cluster_view *view, struct verdict *out)
+void cluster_health_judge(const struct cluster_view *view, struct cluster_health *out)
 {
     struct judge judge = {.view = view, .out = out};
 
     memset(out, 0, sizeof *out);
-    out->can_lose_a_node = VERDICT_YES;
+    out->can_lose_a_node = HEALTH_ANSWER_YES;
     gather(&judge);
     judge_members(&judge);
     judge_switch_over(&judge);
     judge_links(&judge);
     judge_content(&judge);
     /* So far, the answer reflects only the problems, which stand against losing a zone, too. */
-    verdict_judge_zones(view, judge.nodes, judge.n, out->can_lose_a_node, out->why, &out->zones);
+    cluster_health_judge_zones(view, judge.nodes, judge.n, out->can_lose_a_node, out->why,
+                               &out->zones);
     judge_rest(&judge);
-    if (out->can_lose_a_node == VERDICT_YES) {
+    if (out->can_lose_a_node == HEALTH_ANSWER_YES) {
         explain_yes(&judge);
     }
     if (view->sites.has_standby) {
@@ -740,15 +743,16 @@ void verdict_judge(const struct cluster_view *view, struct verdict *out)
     }
 }
 
-const char *verdict_answer_name(enum verdict_answer answer)
+const char *health_answer_name(enum health_answer answer)
 {
-    return answer == VERDICT_YES ? "yes" : answer == VERDICT_NO ? "no" : "unknown";
+    return answer == HEALTH_ANSWER_YES ? "yes" : answer == HEALTH_ANSWER_NO ? "no" : "unknown";
 }
 
-const struct problem *verdict_link_problem(const struct verdict *verdict, uint64_t member)
+const struct problem *cluster_health_link_problem(const struct cluster_health *health,
+                                                  uint64_t member)
 {
-    for (size_t i = 0; i < verdict->n_problems; i++) {
-        const struct problem *problem = &verdict->problems[i];
+    for (size_t i = 0; i < health->n_problems; i++) {
+        const struct problem *problem = &health->problems[i];
 
         if (problem->other != 0 && (problem->member == member || problem->other == member)) {
             return problem;

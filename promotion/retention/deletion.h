@@ -1,5 +1,5 @@
-#ifndef PROMOTION_RETENTION_VERDICT_H
-#define PROMOTION_RETENTION_VERDICT_H
+#ifndef PROMOTION_RETENTION_DELETION_H
+#define PROMOTION_RETENTION_DELETION_H
 
 #include "base/bytes.h"
 #include "promotion/retention/protection.h"
@@ -23,7 +23,7 @@ enum deleter {
     DELETER_RULE,   /* A retention rule no longer keeps the tag (promotion/retention/keep.h). */
     DELETER_EXPIRY, /* The tag has expired. */
     /* The time limit for untagged images, or the end of an undo period. For this deleter, the
-     * verdict also decides whether the time has come. */
+     * decision also decides whether the time has come. */
     DELETER_UNTAGGED,
     DELETER_UNUSED, /* An image of a remote was not pulled for the remote's time limit. */
     /* A remote, a cache or a disk is full. Pushes and pulls would fail if this had to wait, and the
@@ -62,14 +62,14 @@ struct deletion {
     bool has_protection;
 };
 
-/* Such a search costs about as much as this many verdicts without one. */
+/* Such a search costs about as much as this many decisions without one. */
 #define DELETION_SEARCH_WORK 8u
 
 /* Some clients push each platform under the tag, and the index last. So even with ignores_limit, an
  * image is kept this long after it has lost its tag. */
 #define DELETION_SETTLE_MS 10000u
 
-struct keep_verdict {
+struct keep_decision {
     enum keep_reason reason;
     uint64_t until_ms; /* The time of day at which the reason ends; 0: unknown, or never. */
 };
@@ -77,7 +77,7 @@ struct keep_verdict {
 /* repository is borrowed until deletion_release(), and questions about the same one should follow
  * each other. tag is the one that would be removed, or empty. why may be NULL; for a protection, it
  * receives a sentence such as "cluster/prod-eu has a lease on it". */
-struct keep_verdict deletion_verdict(struct deletion *deletion, struct bytes repository,
+struct keep_decision deletion_decide(struct deletion *deletion, struct bytes repository,
                                      struct bytes tag, const struct digest *digest,
                                      struct reason *why);
 void deletion_release(struct deletion *deletion);

@@ -294,7 +294,7 @@ static unsigned pick(struct world *world, unsigned n)
     return (unsigned)(world->random >> 33) % n;
 }
 
-static void give_verdict(struct world *world, struct team *team)
+static void give_result(struct world *world, struct team *team)
 {
     unsigned author = pick(world, N_AUTHORS);
     bool is_pass = pick(world, 3) > 0;
@@ -407,7 +407,7 @@ static void take_step(struct world *world, unsigned seed)
         world->fixture.time_ms += FINDING_KEPT_MS;
         collect(world);
     } else if (kind < 10) {
-        give_verdict(world, team);
+        give_result(world, team);
     } else {
         do_routine_work(world, team);
     }
@@ -432,7 +432,7 @@ static void pass_all(struct world *world, struct team *team)
     assert_true(answers.check && answers.test);
 }
 
-static void test_verdicts__only_a_newer_verdict_in_the_pipeline_lifts_a_failure(void **state)
+static void test_results__only_a_newer_result_in_the_pipeline_lifts_a_failure(void **state)
 {
     (void)state;
     for (unsigned seed = 1; seed <= SEEDS; seed++) {
@@ -575,7 +575,7 @@ static void test_kept__is_collected_after_its_image(void **state)
     world_close(world);
 }
 
-static void test_verdicts__keep_their_meaning_below_the_level(void **state)
+static void test_results__keep_their_meaning_below_the_level(void **state)
 {
     struct world *world = world_open(LEVEL_9 - 1);
     struct buffer command = fixture_command();
@@ -599,14 +599,14 @@ static void test_verdicts__keep_their_meaning_below_the_level(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_verdicts__only_a_newer_verdict_in_the_pipeline_lifts_a_failure),
+        cmocka_unit_test(test_results__only_a_newer_result_in_the_pipeline_lifts_a_failure),
         cmocka_unit_test(test_checks__of_a_digest_alone_count_everywhere),
         cmocka_unit_test(test_checks__follow_their_repository_but_lift_no_failure_there),
         cmocka_unit_test(test_checks__of_a_removed_reporter_lift_no_failure),
         cmocka_unit_test(test_results__a_removed_key_does_not_revive_a_lifted_failure),
         cmocka_unit_test(test_results__an_unread_failure_in_another_repository_blocks),
         cmocka_unit_test(test_kept__is_collected_after_its_image),
-        cmocka_unit_test(test_verdicts__keep_their_meaning_below_the_level),
+        cmocka_unit_test(test_results__keep_their_meaning_below_the_level),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

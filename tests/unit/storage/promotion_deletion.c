@@ -1,8 +1,8 @@
 /* Every deleter against every reason to keep an image. Each case runs the deleter as the leader
- * does, through apply, and compares the outcome with the verdict. */
+ * does, through apply, and compares the outcome with the decision. */
 
+#include "promotion/retention/deletion.h"
 #include "promotion/retention/expire.h"
-#include "promotion/retention/verdict.h"
 #include "store/catalog/cached/cache_commands.h"
 #include "store/catalog/cached/evictions.h"
 #include "store/catalog/content/collection.h"
@@ -91,9 +91,9 @@ static enum keep_reason ask(const struct scene *scene, enum deleter deleter)
     enum keep_reason reason;
 
     catalog_read(scene->fixture->catalog, &txn);
-    reason = deletion_verdict(&deletion, text_of(scene->repository),
-                              deleter == DELETER_UNTAGGED ? BYTES_NONE : text_of(TAG),
-                              &scene->image, NULL)
+    reason = deletion_decide(&deletion, text_of(scene->repository),
+                             deleter == DELETER_UNTAGGED ? BYTES_NONE : text_of(TAG), &scene->image,
+                             NULL)
                  .reason;
     deletion_release(&deletion);
     catalog_read_end(&txn);
@@ -162,7 +162,7 @@ static void condemn_by_cache(struct scene *scene)
 
 static bool may_age_out(void *data, struct bytes repository, const struct digest *digest)
 {
-    return deletion_verdict(data, repository, BYTES_NONE, digest, NULL).reason == KEEP_REASON_NONE;
+    return deletion_decide(data, repository, BYTES_NONE, digest, NULL).reason == KEEP_REASON_NONE;
 }
 
 static bool evict(struct scene *scene, uint64_t before_ms, uint64_t bytes)
@@ -416,7 +416,7 @@ static const struct protector {
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 
-/* Returns false if the deleter or its verdict is wrong. */
+/* Returns false if the deleter or its decision is wrong. */
 static bool try_case(const struct way *way, const struct protector *protector, unsigned level)
 {
     bool must_stay = strchr(protector->keeps, way->letter) != NULL, is_deleted;
@@ -450,7 +450,7 @@ static bool try_case(const struct way *way, const struct protector *protector, u
     return true;
 }
 
-static void test_verdict__the_table_is_complete(void **state)
+static void test_deletion__the_table_is_complete(void **state)
 {
     bool has_deleter[DELETERS] = {false}, has_reason[KEEP_REASONS] = {false};
 
@@ -471,7 +471,7 @@ static void test_verdict__the_table_is_complete(void **state)
 }
 
 /* In a cluster of level 8, the leader alone provides the same results. */
-static void test_verdict__every_deleter_against_every_reason(void **state)
+static void test_deletion__every_deleter_against_every_reason(void **state)
 {
     unsigned n_wrong = 0;
 
@@ -491,7 +491,7 @@ static void test_verdict__every_deleter_against_every_reason(void **state)
 /* --- untagged images -------------------------------------------------------------------------- */
 
 /* What happens after the leader has looked. Below level 9, apply must decide as it always has. */
-static void test_verdict__apply_checks_again_from_level_9(void **state)
+static void test_deletion__apply_checks_again_from_level_9(void **state)
 {
     static void (*const changes[])(struct scene *scene) = {
         pull_image, pull_platform, lease_platform, quarantine, freeze, stay_in_undo};
@@ -514,7 +514,7 @@ static void test_verdict__apply_checks_again_from_level_9(void **state)
 }
 
 /* The record of a pull may be half a day old. */
-static void test_verdict__the_limit_counts_from_the_last_pull(void **state)
+static void test_deletion__the_limit_counts_from_the_last_pull(void **state)
 {
     struct catalog_fixture fixture;
     struct scene scene;
@@ -531,7 +531,7 @@ static void test_verdict__the_limit_counts_from_the_last_pull(void **state)
     fixture_end(&fixture);
 }
 
-static void test_verdict__the_limit_does_not_apply_to_remotes(void **state)
+static void test_deletion__the_limit_does_not_apply_to_remotes(void **state)
 {
     struct catalog_fixture fixture;
     struct scene scene;
@@ -546,7 +546,7 @@ static void test_verdict__the_limit_does_not_apply_to_remotes(void **state)
     fixture_end(&fixture);
 }
 
-static void test_verdict__a_shared_platform_keeps_no_old_index(void **state)
+static void test_deletion__a_shared_platform_keeps_no_old_index(void **state)
 {
     struct catalog_fixture fixture;
     struct scene scene;
@@ -562,7 +562,7 @@ static void test_verdict__a_shared_platform_keeps_no_old_index(void **state)
     fixture_end(&fixture);
 }
 
-static void test_verdict__attachments_leave_with_an_untagged_image(void **state)
+static void test_deletion__attachments_leave_with_an_untagged_image(void **state)
 {
     char text[DIGEST_TEXT_MAX], tag[DIGEST_TEXT_MAX + 8];
     struct digest attestation, referrer;
@@ -587,7 +587,7 @@ static void test_verdict__attachments_leave_with_an_untagged_image(void **state)
 }
 
 /* The index is deleted two days after the platform has lost a tag of its own. */
-static void test_verdict__a_platform_keeps_its_own_undo_period(void **state)
+static void test_deletion__a_platform_keeps_its_own_undo_period(void **state)
 {
     struct catalog_fixture fixture;
     struct scene scene;
@@ -609,7 +609,7 @@ static void test_verdict__a_platform_keeps_its_own_undo_period(void **state)
 }
 
 /* One command is written while the clocks are a year ahead, so all later stamps are ahead. */
-static void test_verdict__ages_follow_a_corrected_clock(void **state)
+static void test_deletion__ages_follow_a_corrected_clock(void **state)
 {
     struct catalog_fixture fixture;
     struct scene scene;
@@ -637,15 +637,15 @@ static void test_verdict__ages_follow_a_corrected_clock(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_verdict__the_table_is_complete),
-        cmocka_unit_test(test_verdict__every_deleter_against_every_reason),
-        cmocka_unit_test(test_verdict__apply_checks_again_from_level_9),
-        cmocka_unit_test(test_verdict__the_limit_counts_from_the_last_pull),
-        cmocka_unit_test(test_verdict__the_limit_does_not_apply_to_remotes),
-        cmocka_unit_test(test_verdict__a_shared_platform_keeps_no_old_index),
-        cmocka_unit_test(test_verdict__attachments_leave_with_an_untagged_image),
-        cmocka_unit_test(test_verdict__a_platform_keeps_its_own_undo_period),
-        cmocka_unit_test(test_verdict__ages_follow_a_corrected_clock),
+        cmocka_unit_test(test_deletion__the_table_is_complete),
+        cmocka_unit_test(test_deletion__every_deleter_against_every_reason),
+        cmocka_unit_test(test_deletion__apply_checks_again_from_level_9),
+        cmocka_unit_test(test_deletion__the_limit_counts_from_the_last_pull),
+        cmocka_unit_test(test_deletion__the_limit_does_not_apply_to_remotes),
+        cmocka_unit_test(test_deletion__a_shared_platform_keeps_no_old_index),
+        cmocka_unit_test(test_deletion__attachments_leave_with_an_untagged_image),
+        cmocka_unit_test(test_deletion__a_platform_keeps_its_own_undo_period),
+        cmocka_unit_test(test_deletion__ages_follow_a_corrected_clock),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

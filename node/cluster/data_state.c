@@ -1,4 +1,4 @@
-#include "node/cluster/data_verdict.h"
+#include "node/cluster/data_state.h"
 
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -23,14 +23,14 @@
 #define SHOWN_NAME_MAX 65
 
 __attribute__((format(printf, 4, 5))) static void
-find(struct data_verdict *verdict, enum data_state state, enum error error, const char *format, ...)
+find(struct data_state *data_state, enum data_kind kind, enum error error, const char *format, ...)
 {
     va_list arguments;
 
-    verdict->state = state;
-    verdict->error = error;
+    data_state->kind = kind;
+    data_state->error = error;
     va_start(arguments, format);
-    vsnprintf(verdict->finding.text, sizeof verdict->finding.text, format, arguments);
+    vsnprintf(data_state->finding.text, sizeof data_state->finding.text, format, arguments);
     va_end(arguments);
 }
 
@@ -106,41 +106,41 @@ static int find_entry(const char *directory, char name[SHOWN_NAME_MAX])
     return 0;
 }
 
-static void judge_without_identity(struct data_verdict *verdict)
+static void judge_without_identity(struct data_state *data_state)
 {
-    const char *directory = verdict->directory;
+    const char *directory = data_state->directory;
     char entry[SHOWN_NAME_MAX], mount_point[PATH_MAX];
     int failure = find_entry(directory, entry);
 
     if (failure != 0) {
-        verdict->state = DATA_UNKNOWN;
-        verdict->error = fail_errno(&verdict->finding, failure,
-                                    "cannot read %s (run this as the user that owns it)",
-                                    directory);
+        data_state->kind = DATA_UNKNOWN;
+        data_state->error = fail_errno(&data_state->finding, failure,
+                                       "cannot read %s (run this as the user that owns it)",
+                                       directory);
     } else if (recovery_is_interrupted(directory)) {
-        find(verdict, DATA_RECOVERING, ERROR_FOREIGN, "a recovery of %s was interrupted",
+        find(data_state, DATA_RECOVERING, ERROR_FOREIGN, "a recovery of %s was interrupted",
              directory);
     } else if (damaged_member_is_marked(directory)) {
-        find(verdict, DATA_GIVEN_UP, ERROR_NOT_FOUND,
+        find(data_state, DATA_GIVEN_UP, ERROR_NOT_FOUND,
              "%s contains no node, but the blobs of one that was given up", directory);
-        verdict->has_identity = cluster_files_given_up(directory, &verdict->identity);
+        data_state->has_identity = cluster_files_given_up(directory, &data_state->identity);
     } else if (entry[0] == '\0' && mount_table_lacks(MOUNT_TABLE_FILES, directory, mount_point)) {
-        find(verdict, DATA_UNMOUNTED, ERROR_FOREIGN,
+        find(data_state, DATA_UNMOUNTED, ERROR_FOREIGN,
              "%s contains no node, and the disk that /etc/fstab names for %s is not mounted",
              directory, mount_point);
     } else if (entry[0] == '\0') {
-        find(verdict, DATA_EMPTY, ERROR_NOT_FOUND, "%s contains no node (is the disk mounted?)",
+        find(data_state, DATA_EMPTY, ERROR_NOT_FOUND, "%s contains no node (is the disk mounted?)",
              directory);
     } else if (data_path_exists(directory, RESTORING_FILE)) {
-        find(verdict, DATA_RESTORING, ERROR_FOREIGN, "a restore into %s was interrupted",
+        find(data_state, DATA_RESTORING, ERROR_FOREIGN, "a restore into %s was interrupted",
              directory);
     } else if (data_path_exists(directory, "log/vote")) {
-        find(verdict, DATA_DAMAGED, ERROR_FOREIGN,
+        find(data_state, DATA_DAMAGED, ERROR_FOREIGN,
              "%s contains the log of a node but no " IDENTITY_FILE
              "; restore that file from a copy if you have one",
              directory);
     } else {
-        find(verdict, DATA_UNKNOWN, ERROR_FOREIGN,
+        find(data_state, DATA_UNKNOWN, ERROR_FOREIGN,
              "%s contains '%s' but no " IDENTITY_FILE
              ": it is not a node's data directory; specify an empty directory",
              directory, entry);
@@ -149,10 +149,10 @@ static void judge_without_identity(struct data_verdict *verdict)
 
 /* --- a directory with node.json --------------------------------------------------------------- */
 
-void data_verdict_exclude(struct data_verdict *verdict, enum exclusion kind, const char *finding)
+void data_state_exclude(struct data_state *data_state, enum exclusion kind, const char *finding)
 {
     static const struct {
-        enum data_state state;
+        enum data_kind kind;
         enum error error;
     } of_kind[EXCLUSION_N] = {
         [EXCLUSION_CONTRADICTED] = {DATA_CONTRADICTED, ERROR_FOREIGN},
@@ -164,8 +164,8 @@ void data_verdict_exclude(struct data_verdict *verdict, enum exclusion kind, con
     };
 
     PRE(kind > EXCLUSION_NONE && kind < EXCLUSION_N);
-    find(verdict, of_kind[kind].state, of_kind[kind].error, "%s", finding);
-    verdict->is_provisional = exclusion_is_provisional(kind);
+    find(data_state, of_kind[kind].kind, of_kind[kind].error, "%s", finding);
+    data_state->is_provisional = exclusion_is_provisional(kind);
 }
 
 static bool is_locked(const char *directory)
@@ -179,52 +179,52 @@ static bool is_locked(const char *directory)
     return error == ERROR_BUSY;
 }
 
-static bool is_fenced(const struct data_verdict *verdict)
+static bool is_fenced(const struct data_state *data_state)
 {
     struct buffer notice;
     enum error error =
-        fence_notice_read(verdict->directory, verdict->identity.cluster, &notice, NULL);
+        fence_notice_read(data_state->directory, data_state->identity.cluster, &notice, NULL);
 
     buffer_release(&notice);
     return error == OK || error == ERROR_CORRUPT;
 }
 
 /* A running node may be in the middle of renewing its certificate, and repairs lost files. */
-static enum error check_files(struct data_verdict *verdict, struct reason *why)
+static enum error check_files(struct data_state *data_state, struct reason *why)
 {
-    enum error error = cluster_files_identity(verdict->directory, &verdict->identity, why);
+    enum error error = cluster_files_identity(data_state->directory, &data_state->identity, why);
 
-    verdict->has_identity = error == OK;
-    return error != OK || verdict->is_running
+    data_state->has_identity = error == OK;
+    return error != OK || data_state->is_running
                ? error
-               : cluster_files_check_tls(verdict->directory, &verdict->identity, why);
+               : cluster_files_check_tls(data_state->directory, &data_state->identity, why);
 }
 
-static void judge_member(struct data_verdict *verdict)
+static void judge_member(struct data_state *data_state)
 {
     struct reason stored, damage;
-    enum exclusion exclusion = exclusion_read(verdict->directory, &stored);
+    enum exclusion exclusion = exclusion_read(data_state->directory, &stored);
     bool is_final = exclusion != EXCLUSION_NONE && !exclusion_is_provisional(exclusion);
     enum error error;
 
     /* Its service may start again and again, and must not take the lock from a recovery. */
-    verdict->is_running = !is_final && is_locked(verdict->directory);
-    error = check_files(verdict, &damage);
+    data_state->is_running = !is_final && is_locked(data_state->directory);
+    error = check_files(data_state, &damage);
     if (error != OK && !is_final) {
         bool is_damage = error == ERROR_CORRUPT || error == ERROR_FOREIGN;
 
-        find(verdict, is_damage ? DATA_DAMAGED : DATA_UNKNOWN, error, "%s", damage.text);
-    } else if (!is_final && is_fenced(verdict)) {
-        find(verdict, DATA_SHUT_OUT, ERROR_FOREIGN,
+        find(data_state, is_damage ? DATA_DAMAGED : DATA_UNKNOWN, error, "%s", damage.text);
+    } else if (!is_final && is_fenced(data_state)) {
+        find(data_state, DATA_SHUT_OUT, ERROR_FOREIGN,
              "this node is fenced, because a new cluster has taken over from its own");
     } else if (exclusion != EXCLUSION_NONE) {
-        data_verdict_exclude(verdict, exclusion, stored.text);
+        data_state_exclude(data_state, exclusion, stored.text);
     }
 }
 
-void data_verdict_read(const char *directory, struct data_verdict *out)
+void data_state_read(const char *directory, struct data_state *out)
 {
-    *out = (struct data_verdict){.directory = directory, .state = DATA_MEMBER};
+    *out = (struct data_state){.directory = directory, .kind = DATA_MEMBER};
     if (strlen(directory) >= sizeof((struct cluster_files *)NULL)->directory) {
         find(out, DATA_UNKNOWN, ERROR_INVALID, "the path of the data directory is too long");
     } else if (data_path_exists(directory, IDENTITY_FILE)) {
@@ -232,35 +232,35 @@ void data_verdict_read(const char *directory, struct data_verdict *out)
     } else {
         judge_without_identity(out);
     }
-    POST((out->error == OK) == (out->state == DATA_MEMBER));
+    POST((out->error == OK) == (out->kind == DATA_MEMBER));
 }
 
-bool data_verdict_is_vacant(const struct data_verdict *verdict)
+bool data_state_is_vacant(const struct data_state *data_state)
 {
-    return verdict->state <= DATA_GIVEN_UP;
+    return data_state->kind <= DATA_GIVEN_UP;
 }
 
-bool data_verdict_has_member(const struct data_verdict *verdict)
+bool data_state_has_member(const struct data_state *data_state)
 {
-    return verdict->state >= DATA_MEMBER;
+    return data_state->kind >= DATA_MEMBER;
 }
 
 /* --- advice ----------------------------------------------------------------------------------- */
 
-static void advise_join(const struct data_verdict *verdict, const char *config_file,
+static void advise_join(const struct data_state *data_state, const char *config_file,
                         struct reason *out)
 {
-    bool is_cloned = verdict->state == DATA_CLONED;
+    bool is_cloned = data_state->kind == DATA_CLONED;
     /* A node that the cluster has not judged cannot know whether the others are any better. */
-    bool may_be_last = !is_cloned && verdict->state != DATA_DELETED;
+    bool may_be_last = !is_cloned && data_state->kind != DATA_DELETED;
     char place[sizeof out->text / 2] = "";
 
     if (config_file[0] == '\0') {
-        snprintf(place, sizeof place, " --data-dir %s", SHELL_WORD(verdict->directory));
+        snprintf(place, sizeof place, " --data-dir %s", SHELL_WORD(data_state->directory));
     } else if (strcmp(config_file, INSTALLED_CONFIG) != 0) {
         snprintf(place, sizeof place, " --config %s", SHELL_WORD(config_file));
     }
-    (void)fail(out, verdict->error,
+    (void)fail(out, data_state->error,
                "%s, run `caisson join-token create` on %s, and `caisson cluster join "
                "--keep-content%s%s --peer PEER --token TOKEN` here%s",
                may_be_last ? "Keep its files. If the other nodes have a quorum"
@@ -273,39 +273,39 @@ static void advise_join(const struct data_verdict *verdict, const char *config_f
                            : ". Add any --witness, --zone or --weight that it had");
 }
 
-void data_verdict_advise(const struct data_verdict *verdict, const char *config_file,
-                         struct reason *out)
+void data_state_advise(const struct data_state *data_state, const char *config_file,
+                       struct reason *out)
 {
-    const char *directory = SHELL_WORD(verdict->directory);
+    const char *directory = SHELL_WORD(data_state->directory);
     char mount_point[PATH_MAX];
 
     *out = (struct reason){""};
-    switch (verdict->state) {
+    switch (data_state->kind) {
     case DATA_MEMBER:
     case DATA_UNKNOWN: /* Its finding has the advice. */
         break;
     case DATA_EMPTY:
-        (void)fail(out, verdict->error,
+        (void)fail(out, data_state->error,
                    "For a new node, run `caisson cluster init` or `caisson cluster join`, or start "
                    "a single-node registry with `caisson serve --init`");
         break;
     case DATA_UNMOUNTED:
-        (void)mount_table_lacks(MOUNT_TABLE_FILES, verdict->directory, mount_point);
-        (void)fail(out, verdict->error,
+        (void)mount_table_lacks(MOUNT_TABLE_FILES, data_state->directory, mount_point);
+        (void)fail(out, data_state->error,
                    "Run `mount %s`. If that disk is no longer used, remove its line",
                    SHELL_WORD(mount_point));
         break;
     case DATA_RESTORING:
-        (void)fail(out, verdict->error,
+        (void)fail(out, data_state->error,
                    "Run the same command again, or give the restore up with `caisson cluster join "
                    "--force`");
         break;
     case DATA_RECOVERING:
-        (void)fail(out, verdict->error, "Run `caisson cluster recover --data-dir %s` to finish it",
-                   directory);
+        (void)fail(out, data_state->error,
+                   "Run `caisson cluster recover --data-dir %s` to finish it", directory);
         break;
     case DATA_CONTRADICTED:
-        (void)fail(out, verdict->error,
+        (void)fail(out, data_state->error,
                    "Do not empty this node's data directory: it may have the only copy. Stop the "
                    "others, and run `caisson cluster recover --data-dir %s` here. The recovery "
                    "discards the changes that they have accepted since",
@@ -317,40 +317,40 @@ void data_verdict_advise(const struct data_verdict *verdict, const char *config_
     case DATA_CLONED:
     case DATA_DAMAGED:
     case DATA_SHUT_OUT:
-        advise_join(verdict, config_file, out);
+        advise_join(data_state, config_file, out);
         break;
     }
 }
 
-enum error data_verdict_fail(const struct data_verdict *verdict, const char *config_file,
-                             struct reason *why)
+enum error data_state_fail(const struct data_state *data_state, const char *config_file,
+                           struct reason *why)
 {
     struct reason advice;
 
-    PRE(verdict->error != OK);
-    data_verdict_advise(verdict, config_file, &advice);
+    PRE(data_state->error != OK);
+    data_state_advise(data_state, config_file, &advice);
     /* If both do not fit, the command stays complete. */
-    return fail(why, verdict->error, "%.*s%s%s",
+    return fail(why, data_state->error, "%.*s%s%s",
                 (int)(sizeof advice.text - sizeof ". " - strlen(advice.text)),
-                verdict->finding.text, advice.text[0] != '\0' ? ". " : "", advice.text);
+                data_state->finding.text, advice.text[0] != '\0' ? ". " : "", advice.text);
 }
 
-enum error data_verdict_check_vacant(const struct data_verdict *verdict, const char *config_file,
-                                     struct reason *why)
+enum error data_state_check_vacant(const struct data_state *data_state, const char *config_file,
+                                   struct reason *why)
 {
     enum error error;
     bool has_file;
 
-    if (data_verdict_is_vacant(verdict)) {
+    if (data_state_is_vacant(data_state)) {
         return OK;
     }
     /* The caller may be another user than the node's, and may not be able to judge it. */
-    if (verdict->state == DATA_MEMBER ||
-        (verdict->state == DATA_UNKNOWN && verdict->has_identity)) {
-        return fail(why, ERROR_EXISTS, "%s already contains a node", verdict->directory);
+    if (data_state->kind == DATA_MEMBER ||
+        (data_state->kind == DATA_UNKNOWN && data_state->has_identity)) {
+        return fail(why, ERROR_EXISTS, "%s already contains a node", data_state->directory);
     }
-    has_file = data_verdict_has_member(verdict) &&
-               data_path_exists(verdict->directory, IDENTITY_FILE);
-    error = data_verdict_fail(verdict, config_file, why);
+    has_file = data_state_has_member(data_state) &&
+               data_path_exists(data_state->directory, IDENTITY_FILE);
+    error = data_state_fail(data_state, config_file, why);
     return has_file ? ERROR_EXISTS : error;
 }

@@ -1,5 +1,5 @@
-#ifndef NODE_CLUSTER_DATA_VERDICT_H
-#define NODE_CLUSTER_DATA_VERDICT_H
+#ifndef NODE_CLUSTER_DATA_STATE_H
+#define NODE_CLUSTER_DATA_STATE_H
 
 #include "base/error.h"
 #include "node/cluster/files.h"
@@ -11,7 +11,7 @@
  * data directory asks here, as the user that runs the node (docs/decisions/0025). The functions
  * block, change nothing, and need no lock, so the node may be running. */
 
-enum data_state {
+enum data_kind {
     /* A new node may be created in these two. */
     DATA_EMPTY,    /* It is missing or empty, or was left by an interrupted init or join. */
     DATA_GIVEN_UP, /* It has the blobs of a former member (node/cluster/damaged_member.h). */
@@ -30,9 +30,9 @@ enum data_state {
     DATA_CONTRADICTED,
 };
 
-struct data_verdict {
+struct data_state {
     const char *directory; /* Borrowed. */
-    enum data_state state;
+    enum data_kind kind;
     /* It is OK only for DATA_MEMBER. ERROR_NOT_FOUND means that a new node may be created.
      * ERROR_CORRUPT means that the node may join again by itself, because no mistake of a person,
      * such as mixing the files of two nodes, can be the cause. */
@@ -44,24 +44,24 @@ struct data_verdict {
     struct node_identity identity;
 };
 
-void data_verdict_read(const char *directory, struct data_verdict *out);
-/* Records an exclusion that the caller has learned, in the verdict only. */
-void data_verdict_exclude(struct data_verdict *verdict, enum exclusion kind, const char *finding);
+void data_state_read(const char *directory, struct data_state *out);
+/* Records an exclusion that the caller has learned, in *data_state only. */
+void data_state_exclude(struct data_state *data_state, enum exclusion kind, const char *finding);
 
 /* May a new node be created there? */
-bool data_verdict_is_vacant(const struct data_verdict *verdict);
+bool data_state_is_vacant(const struct data_state *data_state);
 /* Does it have a member, usable or not? */
-bool data_verdict_has_member(const struct data_verdict *verdict);
+bool data_state_has_member(const struct data_state *data_state);
 
 /* Writes what to do, with the exact command. config_file is the node's configuration file, or ""
  * if it has none. The advice is empty for DATA_MEMBER. */
-void data_verdict_advise(const struct data_verdict *verdict, const char *config_file,
-                         struct reason *out);
-/* Returns verdict->error, with the finding and the advice as its reason. */
-enum error data_verdict_fail(const struct data_verdict *verdict, const char *config_file,
-                             struct reason *why);
+void data_state_advise(const struct data_state *data_state, const char *config_file,
+                       struct reason *out);
+/* Returns data_state->error, with the finding and the advice as its reason. */
+enum error data_state_fail(const struct data_state *data_state, const char *config_file,
+                           struct reason *why);
 /* Returns OK if the directory is vacant, ERROR_EXISTS if it has a member, or else as above. */
-enum error data_verdict_check_vacant(const struct data_verdict *verdict, const char *config_file,
-                                     struct reason *why) MUST_USE;
+enum error data_state_check_vacant(const struct data_state *data_state, const char *config_file,
+                                   struct reason *why) MUST_USE;
 
 #endif

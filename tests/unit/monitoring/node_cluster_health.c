@@ -1,7 +1,7 @@
 /* The cluster's problems, and whether a node may go, from the members' reports. */
 
+#include "node/api/cluster/cluster_health.h"
 #include "node/api/cluster/cluster_view.h"
-#include "node/api/cluster/verdict.h"
 #include "node/core/control/troubles.h"
 #include "store/catalog/placement.h"
 #include "tests/lib/site_fixture.h"
@@ -66,71 +66,72 @@ static void cut(size_t one, size_t other)
     told(other)->hears &= ~bit(one);
 }
 
-static void check(enum verdict_answer answer, size_t n_problems, const char *why)
+static void check(enum health_answer answer, size_t n_problems, const char *why)
 {
-    verdict_judge(&view, &view.verdict);
-    if (view.verdict.can_lose_a_node != answer || view.verdict.n_problems != n_problems ||
-        strstr(view.verdict.why, why) == NULL) {
+    cluster_health_judge(&view, &view.health);
+    if (view.health.can_lose_a_node != answer || view.health.n_problems != n_problems ||
+        strstr(view.health.why, why) == NULL) {
         fail_msg("wanted '%s', got %s with %zu problems: %s", why,
-                 verdict_answer_name(view.verdict.can_lose_a_node), view.verdict.n_problems,
-                 view.verdict.why);
+                 health_answer_name(view.health.can_lose_a_node), view.health.n_problems,
+                 view.health.why);
     }
 }
 
-static void test_verdict__three_healthy_nodes_are_needed(void **state)
+static void test_health__three_healthy_nodes_are_needed(void **state)
 {
     (void)state;
     begin(3);
-    check(VERDICT_YES, 0, "all 3 voters are healthy");
+    check(HEALTH_ANSWER_YES, 0, "all 3 voters are healthy");
     view.log.has_quorum = false;
-    check(VERDICT_NO, 1, "no quorum now");
+    check(HEALTH_ANSWER_NO, 1, "no quorum now");
     view.log.id = 4;
-    check(VERDICT_NO, 1, "is still joining");
+    check(HEALTH_ANSWER_NO, 1, "is still joining");
     view.log.has_quorum = true;
-    check(VERDICT_NO, 1, "is still joining");
+    check(HEALTH_ANSWER_NO, 1, "is still joining");
     begin(2);
-    check(VERDICT_NO, 0, "2 voting nodes");
+    check(HEALTH_ANSWER_NO, 0, "2 voting nodes");
     begin(3);
     told(2)->is_leaving = true;
-    check(VERDICT_NO, 1, "n2 is stopping");
+    check(HEALTH_ANSWER_NO, 1, "n2 is stopping");
     for (enum member_health health = HEALTH_DISK_SLOW; health < HEALTH_N; health++) {
         begin(3);
         told(3)->health = health;
-        check(VERDICT_NO, 1, "n3");
+        check(HEALTH_ANSWER_NO, 1, "n3");
     }
 }
 
-static void test_verdict__changes_need_a_majority_of_working_disks(void **state)
+static void test_health__changes_need_a_majority_of_working_disks(void **state)
 {
     (void)state;
     begin(3);
     told(2)->health = HEALTH_DISK_HANGS;
     told(3)->health = HEALTH_STUCK;
-    check(VERDICT_NO, 3, "changes are refused: 1 of 3 nodes can store them, and 2 are needed");
+    check(HEALTH_ANSWER_NO, 3,
+          "changes are refused: 1 of 3 nodes can store them, and 2 are needed");
     begin(5);
     told(2)->health = told(3)->health = HEALTH_DISK_HANGS;
-    check(VERDICT_NO, 2, "n2 is not ready");
+    check(HEALTH_ANSWER_NO, 2, "n2 is not ready");
     told(4)->health = HEALTH_DISK_FAILS;
-    check(VERDICT_NO, 4, "2 of 5 nodes");
+    check(HEALTH_ANSWER_NO, 4, "2 of 5 nodes");
 }
 
-static void test_verdict__without_fresh_reports_it_is_unknown(void **state)
+static void test_health__without_fresh_reports_it_is_unknown(void **state)
 {
     (void)state;
     begin(3);
     silence(2, HEALTH_UNKNOWN);
-    check(VERDICT_UNKNOWN, 1, "n2 has not reported its health");
+    check(HEALTH_ANSWER_UNKNOWN, 1, "n2 has not reported its health");
     begin(3);
-    told(3)->reported_ms_ago = VERDICT_REPORT_COUNTS_MS + 1;
-    check(VERDICT_UNKNOWN, 1, "n3 has not recently reported");
+    told(3)->reported_ms_ago = CLUSTER_HEALTH_REPORT_COUNTS_MS + 1;
+    check(HEALTH_ANSWER_UNKNOWN, 1, "n3 has not recently reported");
     begin(3);
     told(3)->reaches &= ~bit(2);
-    check(VERDICT_UNKNOWN, 1, "n3 has not reported yet whether it reaches n2");
+    check(HEALTH_ANSWER_UNKNOWN, 1, "n3 has not reported yet whether it reaches n2");
     view.single = 1;
-    check(VERDICT_NO, 1, "on one node only");
+    check(HEALTH_ANSWER_NO, 1, "on one node only");
 }
 
-static void test_verdict__a_broken_link_is_the_same_at_every_node(void **state)
+static void test_health__a_broken_link_is_the_same_at_every_node(void **state)
 {
     (void)state;
     for (size_t asked = 1; asked <= 3; asked++) {
@@ -138,20 +139,20 @@ static void test_verdict__a_broken_link_is_the_same_at_every_node(void **state)
         view.log.id = asked;
         told(3)->reaches &= ~bit(2);
         told(3)->troubles = TROUBLE_PROBE_FAILS;
-        check(VERDICT_NO, 1, "n3 cannot reach n2 on port 5200");
+        check(HEALTH_ANSWER_NO, 1, "n3 cannot reach n2 on port 5200");
         cut(2, 3);
         if (asked > 1) {
             view.members[4 - asked].reachable = false;
             silence(5 - asked, HEALTH_UNKNOWN);
         }
-        check(VERDICT_NO, 1, "n2 and n3 cannot reach each other on port 5100,");
-        assert_null(verdict_link_problem(&view.verdict, 1));
-        assert_non_null(verdict_link_problem(&view.verdict, 2));
-        assert_non_null(verdict_link_problem(&view.verdict, 3));
+        check(HEALTH_ANSWER_NO, 1, "n2 and n3 cannot reach each other on port 5100,");
+        assert_null(cluster_health_link_problem(&view.health, 1));
+        assert_non_null(cluster_health_link_problem(&view.health, 2));
+        assert_non_null(cluster_health_link_problem(&view.health, 3));
     }
 }
 
-static void test_verdict__a_link_has_its_port_and_its_error(void **state)
+static void test_health__a_link_has_its_port_and_its_error(void **state)
 {
     static const char *const texts[] = {
         [PORT_DATA] = "n3 cannot reach n2 on port 5200, which carries content: the error",
@@ -167,90 +168,91 @@ static void test_verdict__a_link_has_its_port_and_its_error(void **state)
             told(3)->reaches &= ~bit(2);
             told(3)->troubles = TROUBLE_PROBE_FAILS;
         }
-        check(VERDICT_NO, 1, texts[port]);
-        assert_true((verdict_link_problem(&view.verdict, 2) == NULL) == (port == PORT_CLIENTS));
+        check(HEALTH_ANSWER_NO, 1, texts[port]);
+        assert_true((cluster_health_link_problem(&view.health, 2) == NULL) ==
+                    (port == PORT_CLIENTS));
     }
     told(3)->fault.port = PORT_LOG;
     cut(2, 3);
-    check(VERDICT_NO, 1, "each other on port 5100, which carries the Raft log: the error");
+    check(HEALTH_ANSWER_NO, 1, "each other on port 5100, which carries the Raft log: the error");
     cut(1, 3);
     snprintf(told(3)->link_error, sizeof told(3)->link_error, "no such name");
-    check(VERDICT_NO, 1, "n3 is not reachable at host:5100: no such name");
+    check(HEALTH_ANSWER_NO, 1, "n3 is not reachable at host:5100: no such name");
     begin(3);
     silence(2, HEALTH_UNKNOWN);
     told(2)->is_one_way = true;
-    check(VERDICT_NO, 1, "n2 cannot connect to the Raft port");
+    check(HEALTH_ANSWER_NO, 1, "n2 cannot connect to the Raft port");
 }
 
 /* Otherwise a healthy node would wait for them before it is safe. */
-static void test_verdict__absent_and_sick_nodes_have_no_broken_links(void **state)
+static void test_health__absent_and_sick_nodes_have_no_broken_links(void **state)
 {
     (void)state;
     begin(3);
     cut(1, 3);
     cut(2, 3);
-    check(VERDICT_NO, 1, "n3 is not reachable at host:5100");
+    check(HEALTH_ANSWER_NO, 1, "n3 is not reachable at host:5100");
     view.members[2].role = "learner";
-    check(VERDICT_NO, 1, "n3 has joined, but has not started yet");
+    check(HEALTH_ANSWER_NO, 1, "n3 has joined, but has not started yet");
     begin(3);
     told(3)->health = HEALTH_DISK_HANGS;
     told(1)->reaches &= ~bit(3);
     told(1)->troubles = TROUBLE_PROBE_FAILS;
-    check(VERDICT_NO, 1, "n3 is not ready: its disk hangs");
-    assert_null(verdict_link_problem(&view.verdict, 1));
+    check(HEALTH_ANSWER_NO, 1, "n3 is not ready: its disk hangs");
+    assert_null(cluster_health_link_problem(&view.health, 1));
 }
 
-static void test_verdict__earlier_versions_are_judged_from_outside(void **state)
+static void test_health__earlier_versions_are_judged_from_outside(void **state)
 {
     (void)state;
     begin(3);
     silence(2, HEALTH_UNTOLD);
     silence(3, HEALTH_UNTOLD);
-    check(VERDICT_YES, 0, "earlier version, such as n2");
+    check(HEALTH_ANSWER_YES, 0, "earlier version, such as n2");
     told(1)->reaches &= ~bit(3);
     told(1)->troubles = TROUBLE_PROBE_FAILS;
-    check(VERDICT_NO, 1, "n1 cannot reach n3");
+    check(HEALTH_ANSWER_NO, 1, "n1 cannot reach n3");
 }
 
-static void test_verdict__troubles_of_other_nodes_count(void **state)
+static void test_health__troubles_of_other_nodes_count(void **state)
 {
     (void)state;
     begin(3);
     told(2)->troubles = TROUBLE_SEES_CLONE | TROUBLE_ABOUT(3);
-    check(VERDICT_NO, 1, "two processes are running as n3");
+    check(HEALTH_ANSWER_NO, 1, "two processes are running as n3");
     told(2)->troubles = TROUBLE_CANNOT_WRITE;
-    check(VERDICT_NO, 1, "n2 cannot store copies");
+    check(HEALTH_ANSWER_NO, 1, "n2 cannot store copies");
     told(2)->troubles = TROUBLE_STATES_DIFFER;
-    check(VERDICT_NO, 1, "different metadata");
+    check(HEALTH_ANSWER_NO, 1, "different metadata");
     told(2)->troubles = TROUBLE_BAD_SNAPSHOT;
-    check(VERDICT_NO, 1, "the newest snapshot of n2 is damaged");
+    check(HEALTH_ANSWER_NO, 1, "the newest snapshot of n2 is damaged");
     told(2)->troubles = TROUBLE_NO_INODES;
-    check(VERDICT_NO, 1, "no space on n2");
+    check(HEALTH_ANSWER_NO, 1, "no space on n2");
     begin(4);
     told(2)->free_bytes = 9;
-    check(VERDICT_YES, 1, "all 4 voters");
+    check(HEALTH_ANSWER_YES, 1, "all 4 voters");
     view.write_quorum = 3;
-    check(VERDICT_NO, 1, "a push waits for 3 copies, and 2 nodes would be left");
+    check(HEALTH_ANSWER_NO, 1, "a push waits for 3 copies, and 2 nodes would be left");
 }
 
-static void test_verdict__only_new_content_may_lack_a_copy(void **state)
+static void test_health__only_new_content_may_lack_a_copy(void **state)
 {
     (void)state;
     begin(3);
     view.under_replicated = 5;
     view.under_replicated_ms = 60000;
-    check(VERDICT_YES, 0, "only new blobs are waiting");
+    check(HEALTH_ANSWER_YES, 0, "only new blobs are waiting");
     view.under_replicated = 5000;
-    check(VERDICT_NO, 1, "5000 blobs have too few copies");
+    check(HEALTH_ANSWER_NO, 1, "5000 blobs have too few copies");
     view.under_replicated_ms = 2000;
-    check(VERDICT_YES, 0, "only new blobs are waiting");
+    check(HEALTH_ANSWER_YES, 0, "only new blobs are waiting");
     told(3)->troubles = TROUBLE_REPAIR_BACKLOG;
-    check(VERDICT_NO, 1, "too few copies");
+    check(HEALTH_ANSWER_NO, 1, "too few copies");
     told(3)->troubles = TROUBLE_REPAIR_FULL;
-    check(VERDICT_NO, 2, "too few copies");
+    check(HEALTH_ANSWER_NO, 2, "too few copies");
 }
 
-static void test_verdict__each_blob_belongs_to_one_problem(void **state)
+static void test_health__each_blob_belongs_to_one_problem(void **state)
 {
     (void)state;
     for (unsigned lost = 1; lost <= 3; lost++) {
@@ -258,41 +260,41 @@ static void test_verdict__each_blob_belongs_to_one_problem(void **state)
             begin(3);
             view.lost = lost;
             view.under_replicated = lost + few;
-            check(VERDICT_NO, few > 0 ? 2 : 1, "no intact copy");
-            assert_int_equal(strtoul(view.verdict.problems[0].text, NULL, 10), lost);
-            assert_int_equal(strtoul(view.verdict.problems[1].text, NULL, 10), few);
+            check(HEALTH_ANSWER_NO, few > 0 ? 2 : 1, "no intact copy");
+            assert_int_equal(strtoul(view.health.problems[0].text, NULL, 10), lost);
+            assert_int_equal(strtoul(view.health.problems[1].text, NULL, 10), few);
         }
     }
 }
 
-static void test_verdict__a_node_counts_only_with_its_files(void **state)
+static void test_health__a_node_counts_only_with_its_files(void **state)
 {
     (void)state;
     begin(3);
     told(2)->troubles = TROUBLE_BLOBS_UNCHECKED;
-    check(VERDICT_UNKNOWN, 1, "is still checking that its files are there");
+    check(HEALTH_ANSWER_UNKNOWN, 1, "is still checking that its files are there");
     told(2)->troubles = TROUBLE_BLOBS_UNCHECKED | TROUBLE_BLOBS_MISSING;
-    check(VERDICT_NO, 1, "blob files are missing");
+    check(HEALTH_ANSWER_NO, 1, "blob files are missing");
     told(2)->troubles = TROUBLE_LOST_FILES;
-    check(VERDICT_NO, 1, "has lost files of its Raft log");
+    check(HEALTH_ANSWER_NO, 1, "has lost files of its Raft log");
     told(2)->troubles = 0;
     view.repair.files.is_unchecked = true;
-    check(VERDICT_UNKNOWN, 1, "is still checking that its files are there");
+    check(HEALTH_ANSWER_UNKNOWN, 1, "is still checking that its files are there");
     view.repair.files = (struct file_findings){.n_missing = 1};
-    check(VERDICT_NO, 1, "blob files are missing");
+    check(HEALTH_ANSWER_NO, 1, "blob files are missing");
 }
 
-static void test_verdict__problems_beyond_the_list_count(void **state)
+static void test_health__problems_beyond_the_list_count(void **state)
 {
     (void)state;
     begin(CONSENSUS_MEMBERS_MAX);
     for (size_t node = 1; node <= CONSENSUS_MEMBERS_MAX; node++) {
         told(node)->reaches = bit(node);
     }
-    check(VERDICT_UNKNOWN, VERDICT_PROBLEMS_MAX, "n1 has not reported yet whether");
+    check(HEALTH_ANSWER_UNKNOWN, CLUSTER_HEALTH_PROBLEMS_MAX, "n1 has not reported yet whether");
     cut(15, 16);
-    check(VERDICT_NO, VERDICT_PROBLEMS_MAX, "n15 and n16");
-    assert_int_equal(view.verdict.counts[PROBLEM_LOG_LINK], 1);
+    check(HEALTH_ANSWER_NO, CLUSTER_HEALTH_PROBLEMS_MAX, "n15 and n16");
+    assert_int_equal(view.health.counts[PROBLEM_LOG_LINK], 1);
 }
 
 /* --- storage nodes and zones ------------------------------------------------------------------ */
@@ -334,97 +336,97 @@ static void stop(size_t node)
     silence(node, HEALTH_UNKNOWN);
 }
 
-static void check_zones(enum verdict_answer answer, const char *why)
+static void check_zones(enum health_answer answer, const char *why)
 {
-    const struct zone_verdict *zones = &view.verdict.zones;
+    const struct zone_health *zones = &view.health.zones;
 
-    verdict_judge(&view, &view.verdict);
+    cluster_health_judge(&view, &view.health);
     if (zones->can_lose_a_zone != answer || strstr(zones->why, why) == NULL) {
-        fail_msg("wanted '%s', got %s: %s", why, verdict_answer_name(zones->can_lose_a_zone),
+        fail_msg("wanted '%s', got %s: %s", why, health_answer_name(zones->can_lose_a_zone),
                  zones->why);
     }
 }
 
-static void test_verdict__storage_nodes_count_for_copies_but_not_for_the_quorum(void **state)
+static void test_health__storage_nodes_count_for_copies_but_not_for_the_quorum(void **state)
 {
     (void)state;
     begin_layout("---__");
-    check(VERDICT_YES, 0, "all 3 voters and 2 storage nodes are healthy");
-    assert_int_equal(view.verdict.zones.n, 0);
+    check(HEALTH_ANSWER_YES, 0, "all 3 voters and 2 storage nodes are healthy");
+    assert_int_equal(view.health.zones.n, 0);
     view.write_quorum = 4;
-    check(VERDICT_YES, 0, "all 3 voters");
+    check(HEALTH_ANSWER_YES, 0, "all 3 voters");
     view.write_quorum = 5;
-    check(VERDICT_NO, 0, "4 nodes would be left");
+    check(HEALTH_ANSWER_NO, 0, "4 nodes would be left");
     begin_layout("--___");
-    check(VERDICT_NO, 0, "2 voting nodes");
+    check(HEALTH_ANSWER_NO, 0, "2 voting nodes");
     begin_layout("-__");
-    check(VERDICT_NO, 0, "n1 is the only voter");
+    check(HEALTH_ANSWER_NO, 0, "n1 is the only voter");
     told(1)->health = HEALTH_DISK_HANGS;
-    check(VERDICT_NO, 2, "0 of 1 voters can store them");
+    check(HEALTH_ANSWER_NO, 2, "0 of 1 voters can store them");
     begin_layout("---__");
     told(3)->health = told(4)->health = told(5)->health = HEALTH_DISK_HANGS;
-    check(VERDICT_NO, 3, "n3 is not ready");
+    check(HEALTH_ANSWER_NO, 3, "n3 is not ready");
 }
 
-static void test_verdict__a_storage_node_is_judged_like_any_other(void **state)
+static void test_health__a_storage_node_is_judged_like_any_other(void **state)
 {
     (void)state;
     begin_layout("---_");
     told(1)->progress.commit_index = told(1)->progress.applied_index = 20000;
     told(2)->progress.applied_index = told(3)->progress.applied_index = 20000;
-    check(VERDICT_NO, 1, "n4 is 20000 log entries behind");
+    check(HEALTH_ANSWER_NO, 1, "n4 is 20000 log entries behind");
     begin_layout("---_");
     silence(4, HEALTH_UNKNOWN);
-    check(VERDICT_UNKNOWN, 1, "n4 has not reported its health");
+    check(HEALTH_ANSWER_UNKNOWN, 1, "n4 has not reported its health");
     stop(4);
-    check(VERDICT_NO, 1, "n4 is not reachable at");
+    check(HEALTH_ANSWER_NO, 1, "n4 is not reachable at");
     view.members[3].level = 0;
-    check(VERDICT_NO, 1, "n4 has joined, but has not started yet");
-    assert_null(strstr(view.verdict.why, "delete"));
+    check(HEALTH_ANSWER_NO, 1, "n4 has joined, but has not started yet");
+    assert_null(strstr(view.health.why, "delete"));
     begin_layout("---_");
     view.members[3].level = 0;
-    check(VERDICT_NO, 1, "n4 is still catching up");
-    assert_null(strstr(view.verdict.why, "delete"));
+    check(HEALTH_ANSWER_NO, 1, "n4 is still catching up");
+    assert_null(strstr(view.health.why, "delete"));
 }
 
-static void test_verdict__a_pending_change_of_a_vote_is_a_problem(void **state)
+static void test_health__a_pending_change_of_a_vote_is_a_problem(void **state)
 {
     (void)state;
     begin_layout("abcA");
     view.members[3].is_nonvoting = false;
-    check(VERDICT_NO, 1, "n4 is to become a voter");
+    check(HEALTH_ANSWER_NO, 1, "n4 is to become a voter");
     begin_layout("abca");
     view.members[3].is_nonvoting = true;
-    check(VERDICT_NO, 1, "n4 is to become a storage node");
-    check_zones(VERDICT_NO, "n4 is to become a storage node");
+    check(HEALTH_ANSWER_NO, 1, "n4 is to become a storage node");
+    check_zones(HEALTH_ANSWER_NO, "n4 is to become a storage node");
 }
 
 static void test_zones__the_layout_does_not_change_the_answer_for_a_node(void **state)
 {
     static const struct {
         const char *layout, *why;
-        enum verdict_answer answer;
+        enum health_answer answer;
     } cases[] = {
-        {"abc", "any one of the 3 zones", VERDICT_YES},
-        {"abcab", "any one of the 3 zones", VERDICT_YES},
-        {"abcAAA", "any one of the 3 zones", VERDICT_YES},
-        {"aaa", "all nodes are in zone a", VERDICT_NO},
-        {"abab", "is also acknowledged with copies in one", VERDICT_NO},
-        {"abcb", "zone b has 2 of 4 votes", VERDICT_NO},
-        {"aabC", "zone a has 2 of 3 votes", VERDICT_NO},
-        {"aa--", "zone a has 2 of 4 votes", VERDICT_NO},
-        {"ab-", "n3 has no zone", VERDICT_UNKNOWN},
+        {"abc", "any one of the 3 zones", HEALTH_ANSWER_YES},
+        {"abcab", "any one of the 3 zones", HEALTH_ANSWER_YES},
+        {"abcAAA", "any one of the 3 zones", HEALTH_ANSWER_YES},
+        {"aaa", "all nodes are in zone a", HEALTH_ANSWER_NO},
+        {"abab", "is also acknowledged with copies in one", HEALTH_ANSWER_NO},
+        {"abcb", "zone b has 2 of 4 votes", HEALTH_ANSWER_NO},
+        {"aabC", "zone a has 2 of 3 votes", HEALTH_ANSWER_NO},
+        {"aa--", "zone a has 2 of 4 votes", HEALTH_ANSWER_NO},
+        {"ab-", "n3 has no zone", HEALTH_ANSWER_UNKNOWN},
     };
 
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         begin_layout(cases[i].layout);
         check_zones(cases[i].answer, cases[i].why);
-        check(VERDICT_YES, 0, "healthy");
+        check(HEALTH_ANSWER_YES, 0, "healthy");
     }
     begin_layout("abc");
     view.members[1].is_witness = view.members[2].is_witness = true;
-    check_zones(VERDICT_NO, "only one zone stores content");
+    check_zones(HEALTH_ANSWER_NO, "only one zone stores content");
 }
 
 static void test_zones__all_content_must_be_in_two(void **state)
@@ -432,12 +434,12 @@ static void test_zones__all_content_must_be_in_two(void **state)
     (void)state;
     begin_layout("abcab");
     view.in_one_zone = 7;
-    check_zones(VERDICT_NO, "7 blobs are in only one zone: `caisson replication list`");
+    check_zones(HEALTH_ANSWER_NO, "7 blobs are in only one zone: `caisson replication list`");
     view.misplaced = 7;
-    check_zones(VERDICT_NO, "7 blobs are in only one zone, and the nodes are still copying");
-    check(VERDICT_YES, 0, "healthy");
+    check_zones(HEALTH_ANSWER_NO, "7 blobs are in only one zone, and the nodes are still copying");
+    check(HEALTH_ANSWER_YES, 0, "healthy");
     view.copies = 1;
-    check_zones(VERDICT_NO, "copies is 1");
+    check_zones(HEALTH_ANSWER_NO, "copies is 1");
 }
 
 static void test_zones__the_rest_must_take_a_push(void **state)
@@ -445,29 +447,29 @@ static void test_zones__the_rest_must_take_a_push(void **state)
     (void)state;
     begin_layout("abcab");
     view.write_quorum = 4;
-    check_zones(VERDICT_NO, "without zone a, 3 nodes with free space");
+    check_zones(HEALTH_ANSWER_NO, "without zone a, 3 nodes with free space");
     view.write_quorum = 2;
     told(4)->free_bytes = 0;
-    check_zones(VERDICT_YES, "room for pushes");
+    check_zones(HEALTH_ANSWER_YES, "room for pushes");
     told(4)->free_bytes = 100;
     told(3)->free_bytes = 0;
-    check_zones(VERDICT_NO, "without zone a, only one zone would have free space");
+    check_zones(HEALTH_ANSWER_NO, "without zone a, only one zone would have free space");
 }
 
 static void test_zones__yes_needs_fresh_reports_and_all_links(void **state)
 {
     (void)state;
     begin_layout("abcAB");
-    told(5)->reported_ms_ago = VERDICT_REPORT_COUNTS_MS + 1;
-    check_zones(VERDICT_UNKNOWN, "n5 has not recently reported");
+    told(5)->reported_ms_ago = CLUSTER_HEALTH_REPORT_COUNTS_MS + 1;
+    check_zones(HEALTH_ANSWER_UNKNOWN, "n5 has not recently reported");
     begin_layout("abcAB");
     cut(2, 3);
-    check_zones(VERDICT_NO, "n2 and n3 cannot reach each other");
+    check_zones(HEALTH_ANSWER_NO, "n2 and n3 cannot reach each other");
     begin_layout("abcAB");
     stop(4);
-    check_zones(VERDICT_NO, "n4 is not reachable");
-    assert_int_equal(view.verdict.zones.list[0].n_members, 2);
-    assert_int_equal(view.verdict.zones.list[0].n_running, 1);
+    check_zones(HEALTH_ANSWER_NO, "n4 is not reachable");
+    assert_int_equal(view.health.zones.list[0].n_members, 2);
+    assert_int_equal(view.health.zones.list[0].n_running, 1);
 }
 
 /* --- the standby site ------------------------------------------------------------------------- */
@@ -489,10 +491,10 @@ static void begin_sites(size_t n_standby)
 /* The active site can still lose a node, and the first problem is this one. */
 static void check_standby(size_t n_problems, enum problem_kind kind, const char *text)
 {
-    check(VERDICT_YES, n_problems, "all 3 voters are healthy");
-    assert_int_equal(view.verdict.problems[0].kind, kind);
-    assert_non_null(strstr(view.verdict.problems[0].text, text));
-    assert_null(verdict_link_problem(&view.verdict, 1));
+    check(HEALTH_ANSWER_YES, n_problems, "all 3 voters are healthy");
+    assert_int_equal(view.health.problems[0].kind, kind);
+    assert_non_null(strstr(view.health.problems[0].text, text));
+    assert_null(cluster_health_link_problem(&view.health, 1));
 }
 
 static void test_standby__a_long_or_unknown_lag_is_a_problem(void **state)
@@ -500,7 +502,7 @@ static void test_standby__a_long_or_unknown_lag_is_a_problem(void **state)
     (void)state;
     begin_sites(2);
     view.sites.standby.lag_ms = SITE_LAG_TOLERATED_MS;
-    check(VERDICT_YES, 0, "all 3 voters are healthy");
+    check(HEALTH_ANSWER_YES, 0, "all 3 voters are healthy");
     view.sites.standby.lag_ms++;
     check_standby(1, PROBLEM_SITE_BEHIND, "behind");
     view.sites.standby.lag_ms = SITE_LAG_UNKNOWN;
@@ -539,7 +541,7 @@ static void test_standby__a_node_that_is_cut_off_says_so(void **state)
     for (size_t node = 1; node <= 3; node++) {
         stop(node);
     }
-    check(VERDICT_NO, 4, "standby site dr cannot reach a quorum of the active site main");
+    check(HEALTH_ANSWER_NO, 4, "standby site dr cannot reach a quorum of the active site main");
 }
 
 /* The site main has all its new votes, and the two nodes of dr have not lost theirs yet. */
@@ -555,16 +557,16 @@ static void test_standby__its_votes_count_during_a_switch_over(void **state)
 {
     (void)state;
     begin_switch_over();
-    check(VERDICT_NO, 1, "the site dr still has 2 of the 5 votes");
+    check(HEALTH_ANSWER_NO, 1, "the site dr still has 2 of the 5 votes");
     told(2)->health = told(3)->health = HEALTH_DISK_FAILS;
-    check(VERDICT_NO, 3, "n2 is not ready");
+    check(HEALTH_ANSWER_NO, 3, "n2 is not ready");
     begin_switch_over();
     told(3)->health = told(4)->health = told(5)->health = HEALTH_DISK_FAILS;
-    check(VERDICT_NO, 5, "2 of 5 voters can store them, and 3 are needed");
+    check(HEALTH_ANSWER_NO, 5, "2 of 5 voters can store them, and 3 are needed");
     begin_switch_over();
     stop(5);
-    check(VERDICT_NO, 2, "the switch-over to main has not ended");
-    assert_int_equal(view.verdict.counts[PROBLEM_UNREACHABLE], 1);
+    check(HEALTH_ANSWER_NO, 2, "the switch-over to main has not ended");
+    assert_int_equal(view.health.counts[PROBLEM_UNREACHABLE], 1);
 }
 
 /* --- the lag ---------------------------------------------------------------------------------- */
@@ -623,21 +625,21 @@ static void test_lag__is_the_age_of_the_oldest_missing_entry_or_blob(void **stat
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_verdict__three_healthy_nodes_are_needed),
-        cmocka_unit_test(test_verdict__changes_need_a_majority_of_working_disks),
-        cmocka_unit_test(test_verdict__without_fresh_reports_it_is_unknown),
-        cmocka_unit_test(test_verdict__a_broken_link_is_the_same_at_every_node),
-        cmocka_unit_test(test_verdict__a_link_has_its_port_and_its_error),
-        cmocka_unit_test(test_verdict__absent_and_sick_nodes_have_no_broken_links),
-        cmocka_unit_test(test_verdict__earlier_versions_are_judged_from_outside),
-        cmocka_unit_test(test_verdict__troubles_of_other_nodes_count),
-        cmocka_unit_test(test_verdict__only_new_content_may_lack_a_copy),
-        cmocka_unit_test(test_verdict__each_blob_belongs_to_one_problem),
-        cmocka_unit_test(test_verdict__a_node_counts_only_with_its_files),
-        cmocka_unit_test(test_verdict__problems_beyond_the_list_count),
-        cmocka_unit_test(test_verdict__storage_nodes_count_for_copies_but_not_for_the_quorum),
-        cmocka_unit_test(test_verdict__a_storage_node_is_judged_like_any_other),
-        cmocka_unit_test(test_verdict__a_pending_change_of_a_vote_is_a_problem),
+        cmocka_unit_test(test_health__three_healthy_nodes_are_needed),
+        cmocka_unit_test(test_health__changes_need_a_majority_of_working_disks),
+        cmocka_unit_test(test_health__without_fresh_reports_it_is_unknown),
+        cmocka_unit_test(test_health__a_broken_link_is_the_same_at_every_node),
+        cmocka_unit_test(test_health__a_link_has_its_port_and_its_error),
+        cmocka_unit_test(test_health__absent_and_sick_nodes_have_no_broken_links),
+        cmocka_unit_test(test_health__earlier_versions_are_judged_from_outside),
+        cmocka_unit_test(test_health__troubles_of_other_nodes_count),
+        cmocka_unit_test(test_health__only_new_content_may_lack_a_copy),
+        cmocka_unit_test(test_health__each_blob_belongs_to_one_problem),
+        cmocka_unit_test(test_health__a_node_counts_only_with_its_files),
+        cmocka_unit_test(test_health__problems_beyond_the_list_count),
+        cmocka_unit_test(test_health__storage_nodes_count_for_copies_but_not_for_the_quorum),
+        cmocka_unit_test(test_health__a_storage_node_is_judged_like_any_other),
+        cmocka_unit_test(test_health__a_pending_change_of_a_vote_is_a_problem),
         cmocka_unit_test(test_zones__the_layout_does_not_change_the_answer_for_a_node),
         cmocka_unit_test(test_zones__all_content_must_be_in_two),
         cmocka_unit_test(test_zones__the_rest_must_take_a_push),

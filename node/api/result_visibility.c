@@ -1,4 +1,4 @@
-#include "node/api/verdicts.h"
+#include "node/api/result_visibility.h"
 
 #include "base/bytes.h"
 #include "base/json.h"
@@ -6,31 +6,31 @@
 #include "node/http/exchange.h"
 #include "promotion/record/statuses.h"
 #include "store/catalog/access/rights.h"
-#include "store/catalog/content/verdict_scope.h"
+#include "store/catalog/content/result_scope.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/name.h"
 #include "store/catalog/stamps.h"
 
-bool verdict_is_visible(const struct exchange *exchange, struct catalog_txn *txn,
-                        const struct verdict_scope *scope, const struct digest *digest)
+bool result_is_visible(const struct exchange *exchange, struct catalog_txn *txn,
+                       const struct result_scope *scope, const struct digest *digest)
 {
     const unsigned actions = ACTION_PULL | ACTIONS_UPLOAD;
     struct bytes repository;
 
     if (scope->repository.size == 0 ||
-        exchange_may_in(exchange, txn, actions, verdict_repository(txn, scope))) {
+        exchange_may_in(exchange, txn, actions, result_repository(txn, scope))) {
         return true;
     }
     CONTENT_USER_FOR_EACH (repository, txn, digest) {
         if (exchange_may_in(exchange, txn, actions, repository) &&
-            verdict_counts_in(txn, scope, repository)) {
+            result_counts_in(txn, scope, repository)) {
             return true;
         }
     }
     return false;
 }
 
-void verdict_show_scope(const struct verdict_scope *scope, json_t *object)
+void result_show_scope(const struct result_scope *scope, json_t *object)
 {
     json_t *pipelines = scope->repository.size > 0 ? json_array() : json_null();
     struct unpacker in;
@@ -51,19 +51,19 @@ static json_t *status_json(struct catalog_txn *txn, const struct status_record *
                   json_of_text(status->description), "time", stamp_json(txn, status->time_ms),
                   "until", json_of_time(stamp_deadline(txn, status->time_ms, status->until_ms)));
 
-    verdict_show_scope(&status->scope, object);
+    result_show_scope(&status->scope, object);
     return object;
 }
 
-json_t *verdict_checks_json(const struct exchange *exchange, struct catalog_txn *txn,
-                            const struct digest *digest, struct bytes repository)
+json_t *result_checks_json(const struct exchange *exchange, struct catalog_txn *txn,
+                           const struct digest *digest, struct bytes repository)
 {
     struct status_record status;
     json_t *list = json_array();
 
     STATUS_FOR_EACH (status, txn, digest) {
-        if ((repository.size == 0 || verdict_counts_in(txn, &status.scope, repository)) &&
-            verdict_is_visible(exchange, txn, &status.scope, digest)) {
+        if ((repository.size == 0 || result_counts_in(txn, &status.scope, repository)) &&
+            result_is_visible(exchange, txn, &status.scope, digest)) {
             json_array_append_new(list, status_json(txn, &status));
         }
     }

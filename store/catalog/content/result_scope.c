@@ -1,4 +1,4 @@
-#include "store/catalog/content/verdict_scope.h"
+#include "store/catalog/content/result_scope.h"
 
 #include "base/bytes.h"
 #include "base/digest.h"
@@ -10,7 +10,7 @@
 #include "store/catalog/stage_rules.h"
 #include "store/catalog/table.h"
 
-/* Verdicts are stored by digest, so a rename could not find them. It leaves a forwarding record
+/* Results are stored by digest, so a rename could not find them. It leaves a forwarding record
  * instead. A name can be used again, so a repository is identified by its name and the number of
  * earlier renames from that name.
  *
@@ -32,7 +32,7 @@ static struct table_key rename_key(struct bytes name, uint64_t number)
     return key;
 }
 
-void verdict_scopes_rename(struct catalog_txn *txn, struct bytes from, struct bytes to)
+void result_scopes_rename(struct catalog_txn *txn, struct bytes from, struct bytes to)
 {
     uint64_t number = count_renames(txn, from);
     struct table_key key = rename_key(from, number);
@@ -51,7 +51,7 @@ void verdict_scopes_rename(struct catalog_txn *txn, struct bytes from, struct by
     number_put(txn, TABLE_EVIDENCE, table_key_view(&key), number + 1);
 }
 
-struct bytes verdict_repository(struct catalog_txn *txn, const struct verdict_scope *scope)
+struct bytes result_repository(struct catalog_txn *txn, const struct result_scope *scope)
 {
     struct bytes name = scope->repository, value;
     struct table_key key = rename_key(name, scope->renames);
@@ -76,7 +76,7 @@ static bool is_in_stage(const struct stage_rule *rule, struct bytes repository)
     return rule->stage.size > 0 && repository_glob_match(rule->pattern, repository);
 }
 
-static bool was_given_in(const struct verdict_scope *scope, struct bytes pipeline)
+static bool was_given_in(const struct result_scope *scope, struct bytes pipeline)
 {
     struct unpacker in;
 
@@ -89,35 +89,35 @@ static bool was_given_in(const struct verdict_scope *scope, struct bytes pipelin
     return false;
 }
 
-enum verdict_reach verdict_reach(struct catalog_txn *txn, const struct verdict_scope *scope,
-                                 struct bytes pipeline)
+enum result_reach result_reach(struct catalog_txn *txn, const struct result_scope *scope,
+                               struct bytes pipeline)
 {
     struct stage_rule rule;
     struct bytes repository;
 
     if (scope->repository.size == 0 || was_given_in(scope, pipeline)) {
-        return VERDICT_OWN;
+        return RESULT_OWN;
     }
-    repository = verdict_repository(txn, scope);
+    repository = result_repository(txn, scope);
     STAGE_RULE_FOR_EACH_OF (rule, txn, pipeline) {
         if (is_in_stage(&rule, repository)) {
-            return VERDICT_INHERITED;
+            return RESULT_INHERITED;
         }
     }
-    return VERDICT_FOREIGN;
+    return RESULT_FOREIGN;
 }
 
-bool verdict_counts_in(struct catalog_txn *txn, const struct verdict_scope *scope,
-                       struct bytes repository)
+bool result_counts_in(struct catalog_txn *txn, const struct result_scope *scope,
+                      struct bytes repository)
 {
     struct stage_rule rule;
 
-    if (scope->repository.size == 0 || bytes_equal(verdict_repository(txn, scope), repository)) {
+    if (scope->repository.size == 0 || bytes_equal(result_repository(txn, scope), repository)) {
         return true;
     }
     STAGE_RULE_FOR_EACH_NEAR (rule, txn, repository) {
         if (is_in_stage(&rule, repository) &&
-            verdict_reach(txn, scope, rule.pipeline) != VERDICT_FOREIGN) {
+            result_reach(txn, scope, rule.pipeline) != RESULT_FOREIGN) {
             return true;
         }
     }
@@ -126,8 +126,8 @@ bool verdict_counts_in(struct catalog_txn *txn, const struct verdict_scope *scop
 
 /* --- scopes ----------------------------------------------------------------------------------- */
 
-struct verdict_scope verdict_scope_of(struct catalog_txn *txn, struct bytes repository,
-                                      struct buffer *memory)
+struct result_scope result_scope_of(struct catalog_txn *txn, struct bytes repository,
+                                    struct buffer *memory)
 {
     struct stage_rule rule;
     struct buffer names;
@@ -144,10 +144,10 @@ struct verdict_scope verdict_scope_of(struct catalog_txn *txn, struct bytes repo
     pack_array(memory, n);
     buffer_append(memory, buffer_view(&names));
     buffer_release(&names);
-    return (struct verdict_scope){repository, count_renames(txn, repository), buffer_view(memory)};
+    return (struct result_scope){repository, count_renames(txn, repository), buffer_view(memory)};
 }
 
-struct bytes verdict_scope_pipeline(const struct verdict_scope *scope)
+struct bytes result_scope_pipeline(const struct result_scope *scope)
 {
     struct unpacker in;
 
@@ -155,18 +155,17 @@ struct bytes verdict_scope_pipeline(const struct verdict_scope *scope)
     return unpack_array(&in) > 0 ? unpack_string(&in, NAME_MAX_SIZE) : BYTES_NONE;
 }
 
-struct digest verdict_scope_id(const struct verdict_scope *scope)
+struct digest result_scope_id(const struct result_scope *scope)
 {
     struct table_key key = rename_key(scope->repository, scope->renames);
     struct digest id;
 
     digest_of(DIGEST_SHA256,
-              verdict_scope_pipeline(scope).size > 0 ? scope->pipelines : table_key_view(&key),
-              &id);
+              result_scope_pipeline(scope).size > 0 ? scope->pipelines : table_key_view(&key), &id);
     return id;
 }
 
-void verdict_scope_pack(struct buffer *out, const struct verdict_scope *scope)
+void result_scope_pack(struct buffer *out, const struct result_scope *scope)
 {
     pack_array(out, 3);
     pack_string(out, scope->repository);
@@ -178,7 +177,7 @@ void verdict_scope_pack(struct buffer *out, const struct verdict_scope *scope)
     }
 }
 
-void verdict_scope_unpack(struct unpacker *in, struct verdict_scope *out)
+void result_scope_unpack(struct unpacker *in, struct result_scope *out)
 {
     unpack_array_of(in, 3);
     out->repository = unpack_string(in, NAME_MAX_SIZE);

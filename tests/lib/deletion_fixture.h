@@ -1,7 +1,7 @@
-#ifndef TESTS_LIB_VERDICT_FIXTURE_H
-#define TESTS_LIB_VERDICT_FIXTURE_H
+#ifndef TESTS_LIB_DELETION_FIXTURE_H
+#define TESTS_LIB_DELETION_FIXTURE_H
 
-#include "promotion/retention/verdict.h"
+#include "promotion/retention/deletion.h"
 
 /* Why garbage collection keeps the manifest at now_ms, as `gc why` explains it. */
 static inline enum keep_reason untagged_reason(struct catalog_txn *txn, struct bytes repository,
@@ -10,7 +10,7 @@ static inline enum keep_reason untagged_reason(struct catalog_txn *txn, struct b
     struct deletion deletion = {
         .txn = txn, .deleter = DELETER_UNTAGGED, .mode = DELETION_EXPLAINED, .now_ms = now_ms};
     enum keep_reason reason =
-        deletion_verdict(&deletion, repository, BYTES_NONE, digest, NULL).reason;
+        deletion_decide(&deletion, repository, BYTES_NONE, digest, NULL).reason;
 
     deletion_release(&deletion);
     return reason;

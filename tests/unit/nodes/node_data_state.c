@@ -1,6 +1,6 @@
 #include "base/durable.h"
 #include "node/cluster/data_path.h"
-#include "node/cluster/data_verdict.h"
+#include "node/cluster/data_state.h"
 #include "node/cluster/init.h"
 #include "node/cluster/mount_table.h"
 #include "raft/exclusion.h"
@@ -25,18 +25,18 @@ static void make_member(const char *directory)
     cluster_files_release(&init.files);
 }
 
-static enum data_state state_of(const char *directory)
+static enum data_kind state_of(const char *directory)
 {
-    struct data_verdict verdict;
+    struct data_state data_state;
 
-    data_verdict_read(directory, &verdict);
-    return verdict.state;
+    data_state_read(directory, &data_state);
+    return data_state.kind;
 }
 
 /* Each is stored on top of the less serious ones. */
-static void test_verdict__names_the_most_serious_exclusion(void **state)
+static void test_data_state__names_the_most_serious_exclusion(void **state)
 {
-    static const enum data_state states[EXCLUSION_N] = {
+    static const enum data_kind states[EXCLUSION_N] = {
         DATA_MEMBER,   DATA_CONTRADICTED, DATA_DELETED, DATA_CLONED,
         DATA_REVERTED, DATA_DAMAGED,      DATA_SHUT_OUT};
     struct test_directory directory;
@@ -48,32 +48,32 @@ static void test_verdict__names_the_most_serious_exclusion(void **state)
     exclusion_lift(directory.path, EXCLUSION_SHUT_OUT);
     assert_int_equal(state_of(directory.path), DATA_MEMBER);
     for (enum exclusion kind = EXCLUSION_N - 1; kind > EXCLUSION_NONE; kind--) {
-        struct data_verdict verdict;
+        struct data_state data_state;
         struct reason why;
 
         assert_int_equal(exclusion_store(directory.path, kind, NULL, NULL), OK);
-        data_verdict_read(directory.path, &verdict);
-        assert_int_equal(verdict.state, states[kind]);
-        assert_true(verdict.has_identity && verdict.finding.text[0] != '\0');
-        assert_int_equal(data_verdict_check_vacant(&verdict, "", &why), ERROR_EXISTS);
+        data_state_read(directory.path, &data_state);
+        assert_int_equal(data_state.kind, states[kind]);
+        assert_true(data_state.has_identity && data_state.finding.text[0] != '\0');
+        assert_int_equal(data_state_check_vacant(&data_state, "", &why), ERROR_EXISTS);
         assert_non_null(strstr(why.text, directory.path));
     }
     test_directory_remove(&directory);
 }
 
-static void test_verdict__a_long_finding_does_not_cut_the_command(void **state)
+static void test_data_state__a_long_finding_does_not_cut_the_command(void **state)
 {
-    struct data_verdict verdict = {.directory = "/srv/it's here"};
-    char finding[sizeof verdict.finding.text];
+    struct data_state data_state = {.directory = "/srv/it's here"};
+    char finding[sizeof data_state.finding.text];
     struct reason advice, why;
 
     (void)state;
     memset(finding, 'x', sizeof finding - 1);
     finding[sizeof finding - 1] = '\0';
-    data_verdict_exclude(&verdict, EXCLUSION_REVERTED, finding);
-    data_verdict_advise(&verdict, "", &advice);
+    data_state_exclude(&data_state, EXCLUSION_REVERTED, finding);
+    data_state_advise(&data_state, "", &advice);
     assert_non_null(strstr(advice.text, "--keep-content --data-dir '/srv/it'\\''s here' --peer"));
-    assert_int_equal(data_verdict_fail(&verdict, "", &why), ERROR_CORRUPT);
+    assert_int_equal(data_state_fail(&data_state, "", &why), ERROR_CORRUPT);
     assert_non_null(strstr(why.text, advice.text));
 }
 
@@ -119,8 +119,8 @@ static void test_mounts__only_a_missing_disk_of_the_directory_counts(void **stat
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_verdict__names_the_most_serious_exclusion),
-        cmocka_unit_test(test_verdict__a_long_finding_does_not_cut_the_command),
+        cmocka_unit_test(test_data_state__names_the_most_serious_exclusion),
+        cmocka_unit_test(test_data_state__a_long_finding_does_not_cut_the_command),
         cmocka_unit_test(test_mounts__only_a_missing_disk_of_the_directory_counts),
     };
 

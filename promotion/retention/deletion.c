@@ -1,4 +1,4 @@
-#include "promotion/retention/verdict.h"
+#include "promotion/retention/deletion.h"
 
 #include "base/bytes.h"
 #include "base/digest.h"
@@ -34,29 +34,29 @@ struct question {
     struct reason *why;
 };
 
-static const struct keep_verdict goes = {KEEP_REASON_NONE, 0};
+static const struct keep_decision goes = {KEEP_REASON_NONE, 0};
 
-static struct keep_verdict kept_until(const struct question *question, enum keep_reason reason,
-                                      uint64_t until_ms)
+static struct keep_decision kept_until(const struct question *question, enum keep_reason reason,
+                                       uint64_t until_ms)
 {
-    return question->deletion->now_ms < until_ms ? (struct keep_verdict){reason, until_ms} : goes;
+    return question->deletion->now_ms < until_ms ? (struct keep_decision){reason, until_ms} : goes;
 }
 
 /* --- protections ------------------------------------------------------------------------------ */
 
-static struct keep_verdict by_own_lease(const struct question *question)
+static struct keep_decision by_own_lease(const struct question *question)
 {
     uint64_t now_ms = question->deletion->now_ms;
     struct lease lease;
 
     LEASE_FOR_EACH (lease, question->txn, question->repository, question->digest, now_ms) {
-        return (struct keep_verdict){KEEP_REASON_LEASE,
-                                     lease.until_ms > now_ms ? lease.until_ms : 0};
+        return (struct keep_decision){KEEP_REASON_LEASE,
+                                      lease.until_ms > now_ms ? lease.until_ms : 0};
     }
     return goes;
 }
 
-static struct keep_verdict by_protection(const struct question *question)
+static struct keep_decision by_protection(const struct question *question)
 {
     struct deletion *deletion = question->deletion;
     enum keep_reason reason;
@@ -70,13 +70,13 @@ static struct keep_verdict by_protection(const struct question *question)
     }
     deletion->n_searches++;
     reason = protection_find(&deletion->protection, question->tag, question->digest, question->why);
-    return (struct keep_verdict){reason,
-                                 reason == KEEP_REASON_LEASE ? by_own_lease(question).until_ms : 0};
+    return (struct keep_decision){
+        reason, reason == KEEP_REASON_LEASE ? by_own_lease(question).until_ms : 0};
 }
 
 /* --- tags that have expired ------------------------------------------------------------------- */
 
-static struct keep_verdict judge_expired(const struct question *question)
+static struct keep_decision judge_expired(const struct question *question)
 {
     struct write_rule write;
 
@@ -84,7 +84,7 @@ static struct keep_verdict judge_expired(const struct question *question)
     if (write.mode != WRITE_OPEN) {
         explain(question->why,
                 "its repository no longer accepts pushes, so its tags do not expire");
-        return (struct keep_verdict){KEEP_REASON_STAGE, 0};
+        return (struct keep_decision){KEEP_REASON_STAGE, 0};
     }
     return by_protection(question);
 }
@@ -112,38 +112,38 @@ static enum keep_reason find_owner(const struct question *question)
                : KEEP_REASON_NONE;
 }
 
-static struct keep_verdict by_grace(const struct question *question)
+static struct keep_decision by_grace(const struct question *question)
 {
     uint64_t until_ms = catalog_grace_until(question->txn, question->repository, question->digest);
 
     return until_ms > stamp_now(question->txn, question->deletion->now_ms)
-               ? (struct keep_verdict){KEEP_REASON_GRACE, stamp_time(question->txn, until_ms)}
+               ? (struct keep_decision){KEEP_REASON_GRACE, stamp_time(question->txn, until_ms)}
                : goes;
 }
 
-static struct keep_verdict by_limit(const struct question *question)
+static struct keep_decision by_limit(const struct question *question)
 {
     struct catalog_txn *txn = question->txn;
     uint64_t limit_ms = untagged_limit(txn, question->repository, question->deletion->draft);
     uint64_t since_ms = untagged_since(txn, question->repository, question->digest);
 
     return limit_ms == 0
-               ? (struct keep_verdict){KEEP_REASON_SETTING, 0}
+               ? (struct keep_decision){KEEP_REASON_SETTING, 0}
                : kept_until(question, KEEP_REASON_SETTING, stamp_time(txn, since_ms) + limit_ms);
 }
 
-static struct keep_verdict by_undo(const struct question *question, uint64_t until_ms)
+static struct keep_decision by_undo(const struct question *question, uint64_t until_ms)
 {
-    struct keep_verdict verdict = kept_until(question, KEEP_REASON_UNDO, until_ms);
+    struct keep_decision decision = kept_until(question, KEEP_REASON_UNDO, until_ms);
 
-    return verdict.reason != KEEP_REASON_NONE &&
+    return decision.reason != KEEP_REASON_NONE &&
                    undo_is_released(question->txn, question->repository, question->digest)
                ? goes
-               : verdict;
+               : decision;
 }
 
 /* The undo period replaces the time limit, whether it is shorter or longer. */
-static struct keep_verdict by_age(const struct question *question)
+static struct keep_decision by_age(const struct question *question)
 {
     struct catalog_txn *txn = question->txn;
     uint64_t retired_ms = retired_until(txn, question->repository, question->digest);
@@ -153,7 +153,7 @@ static struct keep_verdict by_age(const struct question *question)
                            : by_undo(question, stamp_deadline(txn, since_ms, retired_ms));
 }
 
-static struct keep_verdict by_pull(const struct question *question)
+static struct keep_decision by_pull(const struct question *question)
 {
     uint64_t pulled_ms = stamp_time(
         question->txn, image_last_pull(question->txn, question->repository, question->digest));
@@ -166,23 +166,23 @@ static struct keep_verdict by_pull(const struct question *question)
 }
 
 /* Return whichever of two time-based reasons lasts longer. */
-static struct keep_verdict later(struct keep_verdict a, struct keep_verdict b)
+static struct keep_decision later(struct keep_decision a, struct keep_decision b)
 {
     return a.reason == KEEP_REASON_NONE || (a.until_ms != 0 && b.until_ms > a.until_ms) ? b : a;
 }
 
 /* Below LEVEL_9, apply ignores pulls, protects only retired images, and ends the undo period
  * at the time limit. */
-static struct keep_verdict judge_untagged_at_level_8(const struct question *question)
+static struct keep_decision judge_untagged_at_level_8(const struct question *question)
 {
-    struct keep_verdict verdict = by_own_lease(question);
+    struct keep_decision decision = by_own_lease(question);
     bool is_retired = retired_until(question->txn, question->repository, question->digest) != 0;
 
-    verdict = verdict.reason != KEEP_REASON_NONE ? verdict : by_grace(question);
-    if (verdict.reason == KEEP_REASON_NONE && by_limit(question).reason != KEEP_REASON_NONE) {
-        verdict = by_age(question);
+    decision = decision.reason != KEEP_REASON_NONE ? decision : by_grace(question);
+    if (decision.reason == KEEP_REASON_NONE && by_limit(question).reason != KEEP_REASON_NONE) {
+        decision = by_age(question);
     }
-    return verdict.reason == KEEP_REASON_NONE && is_retired ? by_protection(question) : verdict;
+    return decision.reason == KEEP_REASON_NONE && is_retired ? by_protection(question) : decision;
 }
 
 /* Did the image lose a tag at this stamp? False if the history is too long to tell. */
@@ -205,64 +205,64 @@ static bool lost_tag_at(const struct question *question, uint64_t stamp_ms)
 }
 
 /* A manifest that was just pushed by its digest may be waiting for its index or its tag. */
-static struct keep_verdict by_running_push(const struct question *question, uint64_t grace_ms)
+static struct keep_decision by_running_push(const struct question *question, uint64_t grace_ms)
 {
     struct catalog_txn *txn = question->txn;
     uint64_t since_ms = untagged_since(txn, question->repository, question->digest);
-    struct keep_verdict verdict =
+    struct keep_decision decision =
         kept_until(question, KEEP_REASON_GRACE, stamp_time(txn, since_ms) + grace_ms);
     struct manifest_record manifest;
 
-    if (verdict.reason == KEEP_REASON_NONE ||
+    if (decision.reason == KEEP_REASON_NONE ||
         catalog_manifest(txn, question->repository, question->digest, &manifest) != OK) {
-        return verdict;
+        return decision;
     }
     if (since_ms == manifest.since_ms) { /* It was pushed once. A deleted index ended that push. */
         return catalog_grace_is_of_deletion(txn, question->repository, question->digest) ? goes
-                                                                                         : verdict;
+                                                                                         : decision;
     }
     return lost_tag_at(question, since_ms)
                ? kept_until(question, KEEP_REASON_GRACE,
                             stamp_time(txn, since_ms) + DELETION_SETTLE_MS)
-               : verdict;
+               : decision;
 }
 
 /* For ignores_limit. A pull counts for one grace period after the latest time that it may have. */
-static struct keep_verdict judge_unused(const struct question *question)
+static struct keep_decision judge_unused(const struct question *question)
 {
     const struct untagged_setting any_limit = {.kept_ms = 1};
     struct catalog_txn *txn = question->txn;
     uint64_t pulled_ms =
         stamp_time(txn, image_last_pull(txn, question->repository, question->digest));
-    struct keep_verdict verdict = by_protection(question);
+    struct keep_decision decision = by_protection(question);
     struct collection_setting setting;
     struct write_rule write;
 
-    if (verdict.reason != KEEP_REASON_NONE) {
-        return verdict;
+    if (decision.reason != KEEP_REASON_NONE) {
+        return decision;
     }
     catalog_write_rule(txn, question->repository, &write);
     if (write.mode != WRITE_OPEN || untagged_limit(txn, question->repository, &any_limit) == 0) {
-        return (struct keep_verdict){KEEP_REASON_SETTING, 0};
+        return (struct keep_decision){KEEP_REASON_SETTING, 0};
     }
     catalog_collection_setting(txn, &setting);
-    verdict = by_running_push(question, setting.grace_ms);
+    decision = by_running_push(question, setting.grace_ms);
     if (!catalog_grace_is_of_deletion(txn, question->repository, question->digest)) {
-        verdict = later(verdict, by_grace(question));
+        decision = later(decision, by_grace(question));
     }
     return pulled_ms == 0
-               ? verdict
-               : later(verdict, kept_until(question, KEEP_REASON_PULL,
-                                           pulled_ms + PULLS_APART_MS + setting.grace_ms));
+               ? decision
+               : later(decision, kept_until(question, KEEP_REASON_PULL,
+                                            pulled_ms + PULLS_APART_MS + setting.grace_ms));
 }
 
-static struct keep_verdict judge_untagged(const struct question *question)
+static struct keep_decision judge_untagged(const struct question *question)
 {
     enum deletion_mode mode = question->deletion->mode;
-    struct keep_verdict verdict = {find_owner(question), 0}, protection;
+    struct keep_decision decision = {find_owner(question), 0}, protection;
 
-    if (verdict.reason != KEEP_REASON_NONE) {
-        return verdict;
+    if (decision.reason != KEEP_REASON_NONE) {
+        return decision;
     }
     if (mode == DELETION_APPLIED && catalog_level(question->txn) < LEVEL_9) {
         return judge_untagged_at_level_8(question);
@@ -271,53 +271,53 @@ static struct keep_verdict judge_untagged(const struct question *question)
         retired_until(question->txn, question->repository, question->digest) == 0) {
         return judge_unused(question);
     }
-    verdict = later(by_age(question), by_grace(question));
-    verdict =
-        later(verdict, by_undo(question, undo_of_tags_until(question->txn, question->repository,
-                                                            question->digest)));
-    if (verdict.reason == KEEP_REASON_NONE || mode == DELETION_EXPLAINED) {
-        verdict = later(verdict, by_pull(question));
+    decision = later(by_age(question), by_grace(question));
+    decision =
+        later(decision, by_undo(question, undo_of_tags_until(question->txn, question->repository,
+                                                             question->digest)));
+    if (decision.reason == KEEP_REASON_NONE || mode == DELETION_EXPLAINED) {
+        decision = later(decision, by_pull(question));
     }
-    if (verdict.reason != KEEP_REASON_NONE && mode != DELETION_EXPLAINED) {
-        return verdict;
+    if (decision.reason != KEEP_REASON_NONE && mode != DELETION_EXPLAINED) {
+        return decision;
     }
     /* A limit of "forever" outlasts every protection. Leases are named even then, as released. */
-    protection = verdict.reason == KEEP_REASON_SETTING && verdict.until_ms == 0 &&
+    protection = decision.reason == KEEP_REASON_SETTING && decision.until_ms == 0 &&
                          by_own_lease(question).reason == KEEP_REASON_NONE
                      ? goes
                      : by_protection(question);
-    return protection.reason != KEEP_REASON_NONE ? protection : verdict;
+    return protection.reason != KEEP_REASON_NONE ? protection : decision;
 }
 
 /* --- all deleters ----------------------------------------------------------------------------- */
 
-static struct keep_verdict judge_cached(const struct question *question)
+static struct keep_decision judge_cached(const struct question *question)
 {
-    struct keep_verdict verdict = {eviction_keep_reason(question->txn, question->repository,
-                                                        question->digest,
-                                                        question->deletion->now_ms),
-                                   0};
+    struct keep_decision decision = {eviction_keep_reason(question->txn, question->repository,
+                                                          question->digest,
+                                                          question->deletion->now_ms),
+                                     0};
 
-    return verdict.reason != KEEP_REASON_NONE || question->deletion->deleter == DELETER_SPACE
-               ? verdict
+    return decision.reason != KEEP_REASON_NONE || question->deletion->deleter == DELETER_SPACE
+               ? decision
                : by_protection(question);
 }
 
-struct keep_verdict deletion_verdict(struct deletion *deletion, struct bytes repository,
+struct keep_decision deletion_decide(struct deletion *deletion, struct bytes repository,
                                      struct bytes tag, const struct digest *digest,
                                      struct reason *why)
 {
-    static struct keep_verdict (*const judges[DELETERS])(const struct question *question) = {
+    static struct keep_decision (*const judges[DELETERS])(const struct question *question) = {
         [DELETER_RULE] = by_protection,      [DELETER_EXPIRY] = judge_expired,
         [DELETER_UNTAGGED] = judge_untagged, [DELETER_UNUSED] = judge_cached,
         [DELETER_SPACE] = judge_cached,
     };
     const struct question question = {deletion, deletion->txn, repository, tag, digest, why};
-    struct keep_verdict verdict = judges[deletion->deleter](&question);
+    struct keep_decision decision = judges[deletion->deleter](&question);
 
-    if (verdict.reason != KEEP_REASON_NONE || deletion->deleter == DELETER_SPACE ||
+    if (decision.reason != KEEP_REASON_NONE || deletion->deleter == DELETER_SPACE ||
         deletion->mode == DELETION_REQUESTED || deletion->mode == DELETION_APPLIED) {
-        return verdict;
+        return decision;
     }
     return kept_until(&question, KEEP_REASON_RESTORED,
                       deletion_waits_until(deletion->txn, deletion->now_ms));

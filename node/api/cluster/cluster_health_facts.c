@@ -1,7 +1,7 @@
-#include "node/api/cluster/verdict_facts.h"
+#include "node/api/cluster/cluster_health_facts.h"
 
+#include "node/api/cluster/cluster_health.h"
 #include "node/api/cluster/cluster_view.h"
-#include "node/api/cluster/verdict.h"
 #include "node/core/control/leader_space.h"
 #include "node/core/control/troubles.h"
 #include "raft/consensus.h"
@@ -18,7 +18,8 @@ static struct node_facts facts_of(const struct cluster_view *view, const struct 
         facts.told = told;
         facts.bit = 1u << (told - view->log.members);
         facts.tells_links = health_is_reported(told->health);
-        facts.has_report = told->has_report && told->reported_ms_ago <= VERDICT_REPORT_COUNTS_MS;
+        facts.has_report = told->has_report &&
+                           told->reported_ms_ago <= CLUSTER_HEALTH_REPORT_COUNTS_MS;
         facts.troubles = facts.has_report ? told->troubles : 0;
     }
     facts.has_vote = strcmp(member->role, "learner") != 0;
@@ -29,8 +30,8 @@ static struct node_facts facts_of(const struct cluster_view *view, const struct 
     return facts;
 }
 
-size_t verdict_gather(const struct cluster_view *view, bool is_standby,
-                      struct node_facts out[CONSENSUS_MEMBERS_MAX])
+size_t cluster_health_gather(const struct cluster_view *view, bool is_standby,
+                             struct node_facts out[CONSENSUS_MEMBERS_MAX])
 {
     uint32_t heard = UINT32_MAX, heard_by_others = 0;
     size_t n = 0;
