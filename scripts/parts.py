@@ -192,7 +192,7 @@ PROGRAMS = [Build("release"), Build("asan", NODES)]  # The sanitized build is al
 # A test would prepare these itself, but that would slow down the tests beside it.
 TOOLS = [*(Check(f"build the release {release}", f"tests/released/build-old {release}")
            for release in ("oldest", "level-7", "previous")),
-         *(Check(f"prepare {tool}", f"{PYTHON} tests/lib/{tool}.py") for tool in ("samba", "go_tool"))]
+         *(Check(f"prepare {tool}", f"{PYTHON} tests/support/programs/{tool}.py") for tool in ("samba", "go_tool"))]
 
 LONG_PARTS = {
     "programs": Part("this machine's builds", "--long", [*PROGRAMS, *HARDENING]),

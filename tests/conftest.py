@@ -1,5 +1,5 @@
 """What scripts/test needs from pytest: the marks that divide the tests between its runs, and a list of outcomes. It
-also fails every test during which something crashed: see tests/cluster/crashes.py.
+also fails every test during which something crashed: see tests/support/cluster/crashes.py.
 
 The list goes to the file that CAISSON_OUTCOMES names. A line is `passed`, `skipped`, `failed` or `crashed`, the seconds
 that the test took, and its name as pytest takes it. A test that crashed must not be tried again. One that
@@ -34,14 +34,16 @@ CRASH_IN_FAILURE = re.compile(r"CRASHED: a process|(ERROR|WARNING|SUMMARY): \w+S
                               r"caisson: (precondition|postcondition|check|impossible) failed: |"
                               r"Failed: Timeout \(?>")
 CAUSED_CRASHES, CALL_HAS_PASSED = pytest.StashKey(), pytest.StashKey()
-HELPERS = pathlib.Path(__file__).resolve().parent / "cluster"
+TESTS = pathlib.Path(__file__).resolve().parent
+HELPERS = TESTS / "support" / "cluster"
 STATES = tempfile.mkdtemp(prefix="caisson-states.")
 outcomes = {}
 seconds = collections.Counter()
 is_in_short_test = False
 
+sys.path[:0] = [str(HELPERS), str(HELPERS.with_name("programs")), str(TESTS / "nemesis"), str(TESTS / "released")]
 # Assertions in shared steps then show their values, as those in tests do.
-pytest.register_assert_rewrite(*(path.stem for folder in (HELPERS, HELPERS.with_name("nemesis"))
+pytest.register_assert_rewrite(*(path.stem for folder in (HELPERS, TESTS / "nemesis")
                                  for path in folder.glob("*.py") if path.stem != "conftest"))
 
 
@@ -61,7 +63,6 @@ class CrashWatch:
     """The plugin that looks for crashes after the setup, the call and the teardown of each test."""
 
     def __init__(self, config):
-        sys.path.insert(0, str(HELPERS))
         import caisson
         import crashes
         self.clusters, self.crashes = caisson.open_clusters, crashes

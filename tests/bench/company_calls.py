@@ -1,5 +1,6 @@
 """What `scripts/bench company` calls. An operation of the OpenAPI document needs no entry here if it succeeds with the
-names of company_site.py and the body of tests/cluster/openapi.py. Otherwise it needs a story, or a line in EXCUSED."""
+names of company_site.py and the body of tests/support/cluster/openapi.py. Otherwise it needs a story, or a line
+in EXCUSED."""
 import concurrent.futures
 import gzip
 import json
@@ -25,7 +26,7 @@ EXCUSED = {operation: why for why, operations in {
     "it needs a standby site that takes over": "takeOver listLostChanges forgetUnfencedNode",
     "it needs content that every node has lost": "forgetLostBlob",
 }.items() for operation in operations.split()}
-USUAL = object()  # The body of tests/cluster/openapi.py.
+USUAL = object()  # The body of tests/support/cluster/openapi.py.
 DRILL = {"passed": True, "lost": 0, "stale": 0, "not_linearizable": 0,
          "steps": [{"kind": "pause", "write_gap_ms": 500, "read_gap_ms": 0}]}
 FORM = {"Content-Type": "application/x-www-form-urlencoded"}

@@ -1,5 +1,5 @@
 """The section `remotes` of scripts/bench: images of another registry through three nodes, beside nginx as a cache in
-front of the same registry. That is tests/lib/upstream.py, which sends 50 MB a second on each connection,
+front of the same registry. That is tests/support/programs/upstream.py, which sends 50 MB a second on each connection,
 over HTTPS."""
 import concurrent.futures
 import contextlib

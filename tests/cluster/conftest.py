@@ -1,15 +1,12 @@
 """Fixtures of the end-to-end tests: `cluster`, three nodes that all tests of a file share and must leave unchanged
 (all nodes up), and `fresh_cluster`, a factory for tests that need their own."""
 import subprocess
-import sys
 
 import pytest
 
+import buckets
 import caisson
 import place as places
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import buckets  # noqa: E402
 
 
 @pytest.fixture(scope="session")
@@ -54,7 +51,7 @@ def fresh_cluster(binary):
 
 @pytest.fixture
 def hub():
-    """Another registry (tests/lib/upstream.py), with the image library/app:1.0."""
+    """Another registry (tests/support/programs/upstream.py), with the image library/app:1.0."""
     import caches
     with caches.Upstream() as made:
         made.push(caches.APP, "1.0", [b"a layer"])
@@ -85,7 +82,7 @@ def short_times(failpoints):
 
 @pytest.fixture(scope="module")
 def garage():
-    """An S3 server (tests/lib/buckets.py) for all tests of a file."""
+    """An S3 server (tests/support/programs/buckets.py) for all tests of a file."""
     try:
         server = buckets.Garage()
     except buckets.conda_tool.CannotRun as why:

@@ -27,7 +27,7 @@ import threading
 import time
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parent / "cluster"), str(HERE.parent / "lib")]
+sys.path[:0] = [str(HERE), *(str(HERE.parent / "support" / name) for name in ("cluster", "programs"))]
 
 # pylint: disable=wrong-import-position
 import caisson  # noqa: E402

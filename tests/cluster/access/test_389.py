@@ -1,18 +1,15 @@
 """The real 389 Directory Server, set up as in docs/reference/ldap.md."""
 import contextlib
-import sys
 import time
 
 import pytest
 
 import caisson
+import debian_13
+import dirsrv
 from accounts import KEYS, may_push
 from caisson import wait_until
 from ldap_logins import EXTRA, log_in, look_up, map_group, put_directory
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import debian_13  # noqa: E402
-import dirsrv  # noqa: E402
 
 pytestmark = pytest.mark.interop
 BACKEND = r"cn=dc\3Dexample\2Cdc\3Dcom,cn=mapping tree,cn=config"

@@ -3,17 +3,14 @@ import base64
 import contextlib
 import json
 import os
-import sys
 
 import pytest
 
 import caisson
+import ldap_server
+import slapd
 from ldap_logins import EXTRA, map_group, put_directory
 from tokens import Issuer, Key
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import ldap_server  # noqa: E402
-import slapd  # noqa: E402
 
 PASSWORD = "a-secret"
 PEOPLE = ("j\u00fcrgen", "j\u00f6rgen", "Ann Lee", "o'brien+ci", "\u0430dmin", "\u5c71\u7530", "anonymous",

@@ -1,14 +1,10 @@
 """People of an Active Directory, played by Samba, with its names, groups and account states."""
-import sys
-
 import pytest
 
 import caisson
+import ldap_server
+import samba
 from ldap_logins import EXTRA, log_in, look_up, map_group, put_directory
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import ldap_server  # noqa: E402
-import samba  # noqa: E402
 
 pytestmark = pytest.mark.interop
 

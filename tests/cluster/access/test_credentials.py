@@ -4,7 +4,6 @@ import hashlib
 import re
 import secrets
 import subprocess
-import sys
 import urllib.parse
 
 import pytest
@@ -13,18 +12,16 @@ import caisson
 import command
 import ldap_logins
 import manual
+import slapd
 from accounts import begin_session, grant, new_user
 from api import change, get_json
 from membership import Joining
 from restores import _restored  # noqa: F401 (a fixture)
+from scan_worker import ScanWorker
 from sign_on import ACCESS, started
 from tokens import Issuer, Key, encoded
 from versions import _released  # noqa: F401 (a fixture)
 from versions import binary as use_binary
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import slapd  # noqa: E402
-from scan_worker import ScanWorker  # noqa: E402
 
 PAGE = caisson.ROOT / "docs/access/runbooks.md"
 ALICE = ("alice", "a long password of alice")

@@ -2,21 +2,18 @@
 import concurrent.futures
 import itertools
 import json
-import sys
 import time
 
 import pytest
 
 import caisson
+import ldap_server
+import slapd
 from accounts import ask_by_token, new_user, token_of
 from api import NODES
 from caisson import wait_until
 from connections import silent
 from ldap_logins import ALICE, EXTRA, add_developer, failures, log_in, map_group, put_directory, trial
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import ldap_server  # noqa: E402
-import slapd  # noqa: E402
 
 
 @pytest.fixture(scope="module")

@@ -5,7 +5,6 @@ import re
 import select
 import socket
 import socketserver
-import sys
 import threading
 import time
 import urllib.parse
@@ -13,15 +12,13 @@ import urllib.parse
 import pytest
 
 import caisson
+import ldap_server
 import pipelines
+import slapd
 from accounts import ask_by_token, may_push, token_of
 from api import NODES
 from caisson import wait_until
 from ldap_logins import ALICE, EXTRA, log_in, map_group, put_directory, trial
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import ldap_server  # noqa: E402
-import slapd  # noqa: E402
 
 pytestmark = pytest.mark.long
 MANY = 2000

@@ -1,16 +1,12 @@
 """Users of FreeIPA, which is played by slapd. test_389.py has the real 389 Directory Server."""
-import sys
-
 import pytest
 
 import caisson
+import dirsrv
+import ldap_server
 from accounts import may_push
 from caisson import wait_until
 from ldap_logins import EXTRA, log_in, look_up, map_group, put_directory
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import dirsrv  # noqa: E402
-import ldap_server  # noqa: E402
 
 pytestmark = pytest.mark.long
 

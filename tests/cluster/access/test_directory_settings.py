@@ -1,15 +1,11 @@
 """Settings and habits of directories, and what `access test` and `doctor` say about mistakes."""
-import sys
-
 import pytest
 
 import caisson
+import ldap_server
+import slapd
 from caisson import wait_until
 from ldap_logins import EXTRA, add_developer, failures, log_in, look_up, map_group, put_directory
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import ldap_server  # noqa: E402
-import slapd  # noqa: E402
 
 
 class Server(slapd.Slapd):

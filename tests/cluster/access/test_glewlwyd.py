@@ -1,16 +1,13 @@
 """Single sign-on with a second real provider, Glewlwyd, set up as docs/access/single-sign-on.md says."""
 import contextlib
 import json
-import sys
 
 import pytest
 
 import caisson
+import glewlwyd
 from client_programs import Person
 from sign_on import ACCESS, Place, read_until, start_login
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import glewlwyd  # noqa: E402
 
 pytestmark = pytest.mark.interop
 

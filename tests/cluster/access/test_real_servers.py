@@ -1,17 +1,14 @@
-"""The directories and the issuer of other tests: the real servers behave as tests/lib describes them."""
+"""The directories and the issuer of other tests: the real servers behave as their modules say."""
 import base64
 import json
-import sys
 
 import pytest
 
 import caisson
+import issuer as issuers
+import samba
+import slapd
 from sign_on import CALLBACK, sign_in, started
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import issuer as issuers  # noqa: E402
-import samba  # noqa: E402
-import slapd  # noqa: E402
 
 pytestmark = pytest.mark.interop
 

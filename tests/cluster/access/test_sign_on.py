@@ -1,21 +1,18 @@
 """Single sign-on of people with a real issuer: in a browser, from a terminal, and with refusals."""
 import contextlib
 import json
-import sys
 import urllib.parse
 
 import pytest
 
 import caisson
+import issuer as issuers
+import npm_tool
 from api import NODES
 from caisson import request
 from client_programs import Person
 from sign_on import ACCESS, Place, log_in, read_until, start_login
 from tokens import Issuer, Key
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import issuer as issuers  # noqa: E402
-import npm_tool  # noqa: E402
 
 
 @pytest.fixture(name="cluster", scope="module")

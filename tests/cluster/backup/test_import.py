@@ -5,7 +5,6 @@ import itertools
 import json
 import os
 import subprocess
-import sys
 import threading
 import time
 
@@ -13,14 +12,12 @@ import pytest
 
 import caisson
 import command
+import zot
 from caches import pages
 from caisson import digest_of, wait_until
+from docker_registry import PROGRAM, DockerRegistry
 from importing import Client, check_content, digest, import_json
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import zot  # noqa: E402  pylint: disable=wrong-import-position
-from docker_registry import PROGRAM, DockerRegistry  # noqa: E402  pylint: disable=wrong-import-position
-from upstream import DOCKER_MANIFEST, Upstream, descriptor  # noqa: E402  pylint: disable=wrong-import-position
+from upstream import DOCKER_MANIFEST, Upstream, descriptor
 
 numbers = itertools.count(1)
 MIB = 1024 * 1024

@@ -4,7 +4,6 @@ import json
 import os
 import shutil
 import subprocess
-import sys
 import time
 
 import pytest
@@ -13,9 +12,7 @@ import caisson
 import command
 from caisson import digest_of
 from importing import check_content, digest, import_json
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-from upstream import MANIFEST, Upstream, descriptor  # noqa: E402  pylint: disable=wrong-import-position
+from upstream import MANIFEST, Upstream, descriptor
 
 numbers = itertools.count(1)
 FOREIGN = "application/vnd.docker.image.rootfs.foreign.diff.tar.gzip"

@@ -4,17 +4,14 @@ import fcntl
 import json
 import os
 import re
-import sys
 
 import pytest
 
 import caisson
 from command import environment
 from terminal import Terminal
+from upstream import Upstream
 from versions import wait_announced
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-from upstream import Upstream  # noqa: E402  pylint: disable=wrong-import-position
 
 
 @pytest.fixture(name="node", scope="module")

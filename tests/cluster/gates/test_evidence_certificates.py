@@ -2,14 +2,11 @@
 until a revocation list contains it."""
 import json
 import pathlib
-import sys
 import uuid
 
+import authority
 import caisson
 from signer import Attacher, Signer
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import authority  # noqa: E402
 
 
 class Certified(Signer):

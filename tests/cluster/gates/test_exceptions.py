@@ -3,22 +3,19 @@ import contextlib
 import datetime
 import json
 import re
-import sys
 
 import pytest
 import yaml
 
 import caisson
 import command
+import scanning
 from accounts import grant, new_user
 from caisson import expect, wait_until
 from pipelines import PROMOTIONS, new_approver, new_name, put_pipeline
+from scan_worker import RESULT, URIS, Finding, ScanWorker, report
 from signer import Attacher, Signer
 from terminal import Terminal
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import scanning  # noqa: E402
-from scan_worker import RESULT, URIS, Finding, ScanWorker, report  # noqa: E402
 
 API = "/api/v1/exceptions"
 CVE, OTHER = "CVE-2026-1111", "CVE-2026-2222"

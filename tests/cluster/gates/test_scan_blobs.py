@@ -1,19 +1,16 @@
 """The findings and package names of scans are blobs: gates read them, and they survive backups, losses and upgrades."""
 import json
-import sys
 
 import pytest
 
 import caisson
 import command
+import scanning
 import versions
 from pipelines import PROMOTIONS, ask, new_name
 from restores import _restored  # noqa: F401 (a fixture)
+from scan_worker import Finding, ScanWorker
 from versions import _released  # noqa: F401 (a fixture)
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import scanning  # noqa: E402
-from scan_worker import Finding, ScanWorker  # noqa: E402
 
 NAMES = b"base-files\t12.4\n"
 

@@ -3,20 +3,17 @@ import datetime
 import functools
 import os
 import subprocess
-import sys
 import uuid
 
 import pytest
 
 import caisson
 import command
+import scanning
 from api import put_json
 from pipelines import PROMOTIONS, ask, new_approver
 from scan_site import Site
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import scanning  # noqa: E402
-from scan_worker import Finding, Key, ScanWorker  # noqa: E402
+from scan_worker import Finding, Key, ScanWorker
 
 SCAN = {"id": "scan", "type": "vulnerabilities", "max": {"high": 0}}
 BAD = [Finding(scanning.CVE)]

@@ -1,17 +1,14 @@
 """The key of a scan job, and what a worker hands in: results, package lists, "same" and failures."""
 import gzip
 import random
-import sys
 
 import pytest
 
 import caisson
+import scanning
 from caches import APP, Remote, promote
 from command import run
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import scanning  # noqa: E402
-from scan_worker import Finding, Key, ScanWorker  # noqa: E402
+from scan_worker import Finding, Key, ScanWorker
 
 BAD = [Finding(scanning.CVE)]
 

@@ -4,7 +4,6 @@ import datetime
 import http.client
 import json
 import subprocess
-import sys
 import urllib.parse
 import uuid
 from base64 import b64encode
@@ -15,9 +14,7 @@ import caisson
 from api import put_json
 from command import environment, run
 from pipelines import ask, new_approver
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-from scan_worker import ScanWorker  # noqa: E402
+from scan_worker import ScanWorker
 
 API = "/api/v1"
 

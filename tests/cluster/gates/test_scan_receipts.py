@@ -1,19 +1,16 @@
 """Receipts record the scan evidence of each image, and keep the full results."""
 import base64
 import json
-import sys
 
 import pytest
 
 import caisson
 import command
+import scanning
 import versions
 from pipelines import PROMOTIONS, new_name
 from restores import _restored  # noqa: F401 (a fixture)
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import scanning  # noqa: E402
-from scan_worker import Finding, ScanWorker  # noqa: E402
+from scan_worker import Finding, ScanWorker
 
 CVE = "CVE-2026-7001"
 IGNORE = [{"cve": CVE, "reason": "not reachable", "until": "2100-01-01T00:00:00Z"}]

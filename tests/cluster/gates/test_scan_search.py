@@ -1,21 +1,18 @@
 """Showing and searching scan results: all findings, and what was not covered."""
 import concurrent.futures
 import json
-import sys
 import uuid
 
 import pytest
 
 import caisson
+import scanning
 import versions
 from caches import APP, Remote
 from command import run
+from scan_worker import RESULT, Finding, ScanWorker
 from signer import Attacher, Signer
 from versions import _released  # noqa: F401 (a fixture)
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import scanning  # noqa: E402
-from scan_worker import RESULT, Finding, ScanWorker  # noqa: E402
 
 BAD = [Finding(scanning.CVE)]
 JARS = [{"reason": "unidentified_archives", "text": "18 Java archives have no name"}]

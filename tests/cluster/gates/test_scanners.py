@@ -1,6 +1,5 @@
 """`caisson scanner`, and scanners in files of settings."""
 import json
-import sys
 import uuid
 
 import pytest
@@ -8,9 +7,7 @@ import yaml
 
 import caisson
 from command import run
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-from scan_worker import Key  # noqa: E402
+from scan_worker import Key
 
 API = "/api/v1"
 

@@ -1,19 +1,16 @@
 """Promotions that wait for images elsewhere: in all stages of a list in `from`, or those that a Helm chart declares."""
 import gzip
 import json
-import sys
 
 import pytest
 
 import caisson
 import command
+import conda_tool
+import scanning
 from accounts import new_user
 from client_programs import must
 from pipelines import PROMOTIONS, new_name, put_pipeline, two_stages
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import conda_tool  # noqa: E402
-import scanning  # noqa: E402
 
 
 def packed(files):

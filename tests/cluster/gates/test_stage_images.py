@@ -1,20 +1,17 @@
 """The state of a stage today: `image list --stage`, its route, the gauges and the board."""
 import json
-import sys
 
 import pytest
 
 import caisson
 import command
+import scanning
 from accounts import new_user
 from metrics_format import parse_metrics
 from pipelines import PROMOTIONS, new_name, put_pipeline, two_stages
 from releases import id_of
+from scan_worker import RESULT, Finding, ScanWorker, report
 from signer import Attacher, Signer
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import scanning  # noqa: E402
-from scan_worker import RESULT, Finding, ScanWorker, report  # noqa: E402
 
 CRITICAL, HIGH = Finding("CVE-2026-9001", "critical"), Finding("CVE-2026-9002")
 

@@ -1,16 +1,12 @@
 """Sigstore's trusted_root.json in the files of pipelines."""
 import json
 import subprocess
-import sys
 import uuid
 
 import pytest
 
-import caisson
 import command
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import conda_tool  # noqa: E402  pylint: disable=wrong-import-position
+import conda_tool
 
 PIPELINE = """kind: pipeline
 name: {0}

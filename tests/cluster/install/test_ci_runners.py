@@ -17,7 +17,7 @@ pytestmark = [pytest.mark.interop, rights.needs_namespaces]
 @pytest.fixture(name="run_page")
 def _run_page(binary, tmp_path, monkeypatch):
     def run(page, steps):
-        monkeypatch.setattr(manual, "steps_of", lambda _: caisson.ROOT / "tests" / "cluster" / steps)
+        monkeypatch.setattr(manual, "steps_of", lambda _: manual.STEPS / "machines" / steps)
         (tmp_path / "place").mkdir()
         manual.run(caisson.ROOT / page, tmp_path / "place")
     return run

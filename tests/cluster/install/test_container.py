@@ -15,11 +15,9 @@ import pytest
 
 import caisson
 import manual
+import pip_tool
 import rights
 from clients import Client, need
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import pip_tool  # noqa: E402
 
 pytestmark = pytest.mark.long
 DATA = "/var/lib/caisson"

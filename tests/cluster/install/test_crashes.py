@@ -13,7 +13,7 @@ import crashes
 import manual
 import rights
 
-HELPERS = caisson.ROOT / "tests" / "cluster"
+HELPERS = caisson.ROOT / "tests" / "support" / "cluster"
 # The name of each begins with the outcome that it must have.
 PROBES = r'''
 import os, signal, subprocess

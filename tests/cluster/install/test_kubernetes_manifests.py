@@ -7,9 +7,7 @@ import sys
 import pytest
 
 import caisson
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import pip_tool  # noqa: E402
+import pip_tool
 
 pytestmark = pytest.mark.long
 FOLDER = caisson.ROOT / "scripts" / "packaging" / "kubernetes"

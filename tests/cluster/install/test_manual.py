@@ -2,19 +2,16 @@
 import re
 import shutil
 import subprocess
-import sys
 
 import jsonschema
 import pytest
 
 import caisson
+import conda_tool
+import go_tool
 import manual
+import pip_tool
 import rights
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import conda_tool  # noqa: E402
-import go_tool  # noqa: E402
-import pip_tool  # noqa: E402
 
 # after_demo.py runs the README, because its example needs the cluster of the demo. test_production.py runs the
 # pages that need the cluster of the checklist.
@@ -40,7 +37,7 @@ def test_commands_work_as_printed(page, binary, tmp_path, monkeypatch):
                 monkeypatch.setenv(name, str(conda_tool.install(*tool)))
     except conda_tool.CannotRun as why:
         pytest.skip(str(why))
-    if re.search(r"tests/cluster/(ci|hooks)\.sh", steps):
+    if re.search(r"tests/manual/machines/(ci|hooks)\.sh", steps):
         try:  # For jobs.py.
             monkeypatch.setenv("JOBS_PATH", str(pip_tool.install(*pip_tool.CHECK_JSONSCHEMA)))
         except pip_tool.CannotRun as why:
@@ -61,7 +58,7 @@ def test_a_recipe_runs_with_only_busybox_and_curl(binary, tmp_path, monkeypatch)
     subprocess.run([caisson.ROOT / "scripts" / "static"], check=True, timeout=1100)
     architecture = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
     monkeypatch.setenv("CAISSON_STATIC", str(caisson.ROOT / "build" / "out" / f"caisson-linux-{architecture}"))
-    monkeypatch.setattr(manual, "steps_of", lambda _: caisson.ROOT / "tests" / "cluster" / "busybox-job.steps")
+    monkeypatch.setattr(manual, "steps_of", lambda _: manual.STEPS / "machines" / "busybox-job.steps")
     place = tmp_path / "place"
     place.mkdir()
     manual.run(caisson.ROOT / "docs/ci/gitlab-ci.md", place)

@@ -12,15 +12,12 @@ import shutil
 import signal
 import ssl
 import subprocess
-import sys
 import uuid
 
 import pytest
 
 import caisson
-
-sys.path.append(str(caisson.ROOT / "tests" / "lib"))
-import conda_tool  # noqa: E402 pylint: disable=wrong-import-position
+import conda_tool
 
 pytestmark = pytest.mark.long
 

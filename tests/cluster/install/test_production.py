@@ -24,7 +24,7 @@ LAST_OPEN_PACKAGE = "27f0624ffa45c00db1964fdcf6b2985bc07f7e53"  # Its configurat
 EXIT_SKIPPED = 77
 # Runs each script that arrives on the standard input, and removes the machines when that is closed.
 WORKSTATION = r"""
-. tests/cluster/production.sh
+. tests/manual/machines/production.sh
 prepare_workstation
 while IFS= read -r -d '' commands; do
     (cd "$checkout" && timeout 600 bash -c "$commands" </dev/null)
@@ -64,7 +64,7 @@ class Workstation:
         self.run(manual.with_steps(caisson.ROOT / page)[0])
 
     def type(self, commands):
-        self.run([manual.Block(0, "hidden", "", f". tests/cluster/production.sh\n{commands}")])
+        self.run([manual.Block(0, "hidden", "", f". tests/manual/machines/production.sh\n{commands}")])
 
     def close(self):
         rest, _ = self.process.communicate(timeout=120)
@@ -121,7 +121,7 @@ def outage(workstation):
 
 
 def test_daily_work_while_a_machine_drops_all_packets(outage):
-    outage.type((caisson.ROOT / "tests/cluster/production-outage.sh").read_text())
+    outage.type((caisson.ROOT / "tests/manual/machines/production-outage.sh").read_text())
 
 
 @pytest.mark.parametrize("page", GUIDES[BEFORE_THE_OUTAGE:])
@@ -136,4 +136,4 @@ def test_rare_work(workstation, page):
 def test_upgrade_of_open_nodes(workstation):
     program = output_or_skip(caisson.ROOT / "tests/released/build-old", LAST_OPEN_PACKAGE)
     workstation.type(f"package_release {program}")
-    workstation.type((caisson.ROOT / "tests/cluster/production-open.sh").read_text())
+    workstation.type((caisson.ROOT / "tests/manual/machines/production-open.sh").read_text())

@@ -8,7 +8,6 @@ import contextlib
 import json
 import re
 import subprocess
-import sys
 import urllib.parse
 
 import pytest
@@ -17,9 +16,7 @@ import caisson
 from alerts import EXPRESSIONS, MONITORING, RULES, case, judge, names_in, program, promtool, with_instance
 from artifacts import damage
 from metrics_format import parse_metrics
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-from upstream import Mood, Upstream  # noqa: E402  pylint: disable=wrong-import-position
+from upstream import Mood, Upstream
 
 REQUESTS, SECONDS = "caisson_http_requests_total", "caisson_http_request_duration_seconds_bucket"
 FSYNC = "caisson_raft_fsync_seconds_bucket"

@@ -7,7 +7,6 @@ import hmac
 import itertools
 import json
 import subprocess
-import sys
 import uuid
 
 import pytest
@@ -20,10 +19,8 @@ from caisson import wait_until
 from gatekeeper import webhook_pipeline
 from pipelines import ask, new_approver
 from receipts import Shop
+from receiver import Answer, Receiver
 from restores import Restored
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-from receiver import Answer, Receiver  # noqa: E402  pylint: disable=wrong-import-position
 
 API = "/api/v1/webhooks"
 LOOPBACK = "webhook_networks: [127.0.0.0/8]\n"

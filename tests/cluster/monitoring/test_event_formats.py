@@ -1,17 +1,13 @@
 """The bodies of webhooks as their receivers read them, and how approvers hear of a release."""
-import sys
-
 import pytest
 
 import caisson
+import event_readers as readers
+import scanning
 from api import put_json
 from pipelines import PROMOTIONS, ask, new_approver, new_pipeline
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import event_readers as readers  # noqa: E402
-import scanning  # noqa: E402
-from receiver import Receiver  # noqa: E402
-from scan_worker import Finding, ScanWorker  # noqa: E402
+from receiver import Receiver
+from scan_worker import Finding, ScanWorker
 
 SECRET = "7c1f0b6e52d94a38b7c1f0b6e52d94a3"
 AWAITING = "promotion.awaiting-approval"

@@ -5,21 +5,18 @@ import base64
 import json
 import re
 import subprocess
-import sys
 
 import pytest
 
 import caisson
 import command
+import conda_tool
+import scanning
 import versions
 from client_programs import must, tool
 from clients import ImageLayout, host
 from metrics_format import parse_metrics
 from scan_site import Site
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import conda_tool  # noqa: E402
-import scanning  # noqa: E402
 
 pytestmark = [pytest.mark.long,
               pytest.mark.skipif(bool(scanning.why_no_sandbox()), reason=str(scanning.why_no_sandbox()))]

@@ -2,17 +2,14 @@
 of promotions has filters for the stage and the time."""
 import json
 import subprocess
-import sys
 
 import pytest
 
 import caisson
 import command
 from pipelines import new_approver
+from scan_worker import Finding, ScanWorker
 from terminal import Terminal
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-from scan_worker import Finding, ScanWorker  # noqa: E402
 
 
 class Registry:

@@ -3,21 +3,18 @@ import datetime
 import hashlib
 import json
 import re
-import sys
 
 import pytest
 
 import caisson
 import command
+import scanning
 from accounts import grant, new_user
 from command import run
 from pipelines import new_name, put_pipeline, two_stages
+from scan_worker import RESULT, Finding, ScanWorker, report
 from signer import Attacher, Signer
 from terminal import Terminal
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import scanning  # noqa: E402
-from scan_worker import RESULT, Finding, ScanWorker, report  # noqa: E402
 
 OLD, KEPT, NEW = Finding("CVE-2026-1", "critical"), Finding("CVE-2026-2", "low"), Finding("CVE-2026-3", "high")
 REVIEW = {"id": "review", "type": "approvals", "rules": [{"min": 1}]}

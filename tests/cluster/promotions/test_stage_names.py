@@ -1,12 +1,8 @@
 """A promotion-only stage owns its names, also where an earlier version let others answer for them."""
-import sys
-
 import caisson
 import command
 import versions
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-from upstream import Upstream  # noqa: E402  pylint: disable=wrong-import-position
+from upstream import Upstream
 
 # The first part of each stage's names, and the command that frees it.
 REMEDIES = {"virt": "virtual delete virt", "old": "alias delete old/web", "hub": "remote delete hub",

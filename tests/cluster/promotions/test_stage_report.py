@@ -4,7 +4,6 @@ import gzip
 import http.server
 import json
 import subprocess
-import sys
 import threading
 import types
 
@@ -12,13 +11,11 @@ import pytest
 
 import caisson
 import command
+import scanning
 import versions
 from accounts import new_user
 from pipelines import PROMOTIONS, ask, new_name, new_pipeline, put_pipeline, two_stages
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import scanning  # noqa: E402
-from scan_worker import Finding, ScanWorker  # noqa: E402
+from scan_worker import Finding, ScanWorker
 
 CVE = "CVE-2026-7001"
 MARKUP = "<script>alert('x')</script> & \u202e"

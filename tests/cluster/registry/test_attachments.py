@@ -1,14 +1,11 @@
 """The attachments of an image, opened through the API."""
 import json
-import sys
 
 import pytest
 
 import caisson
+from scan_worker import ScanWorker
 from signer import DSSE, IN_TOTO, SPDX, Attacher, Signer, spdx
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-from scan_worker import ScanWorker  # noqa: E402
 
 BUNDLE = "application/vnd.dev.sigstore.bundle.v0.3+json"
 CYCLONEDX = {"bomFormat": "CycloneDX", "components": [

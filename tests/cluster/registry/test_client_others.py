@@ -3,19 +3,16 @@ import json
 import os
 import pathlib
 import re
-import sys
 
 import pytest
 
 import caisson
+import conda_tool
+import go_tool
 from accounts import new_user
 from client_programs import Containerd, also_with, must, tool
 from client_programs import _release, _short_place  # noqa: F401 (fixtures)
 from clients import BUSYBOX, PAIRS, Client, ImageLayout, Layout, fresh_repository, host, need, pulled_digest, tar_of
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import conda_tool  # noqa: E402
-import go_tool  # noqa: E402
 
 pytestmark = pytest.mark.long
 also_with_helm_3 = also_with("helm-3", pytest.mark.interop)

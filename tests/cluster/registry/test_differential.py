@@ -4,16 +4,12 @@ import hashlib
 import itertools
 import json
 import re
-import sys
 
 import pytest
 
 import caisson
-
-sys.path.append(str(caisson.ROOT / "tests" / "lib"))
-# pylint: disable=wrong-import-position
-import docker_registry  # noqa: E402
-from difference_table import DIFFERENCES  # noqa: E402
+import docker_registry
+from difference_table import DIFFERENCES
 
 pytestmark = pytest.mark.long
 OCTETS = {"Content-Type": "application/octet-stream"}

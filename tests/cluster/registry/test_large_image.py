@@ -1,4 +1,4 @@
-"""An image whose layers are larger than a node's memory limit (tests/cluster/large_image.py)."""
+"""An image whose layers are larger than a node's memory limit (tests/support/cluster/large_image.py)."""
 import pytest
 
 import large_image

@@ -3,7 +3,6 @@ is behind answers by the newest names, and a refusal repeats only the name that 
 import base64
 import http.client
 import json
-import sys
 import threading
 import urllib.parse
 
@@ -14,9 +13,7 @@ import command
 from accounts import new_user
 from caisson import Cluster
 from pipelines import new_pipeline
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-from upstream import Upstream  # noqa: E402  pylint: disable=wrong-import-position
+from upstream import Upstream
 
 
 @pytest.fixture(scope="module")

@@ -1,7 +1,6 @@
 """Every feature works on indexes that are nested up to the limit. Deeper ones of an earlier level stay readable."""
 import json
 import re
-import sys
 
 import pytest
 
@@ -11,10 +10,8 @@ import versions
 from artifacts import push_artifact
 from caches import Mirror
 from restores import _restored  # noqa: F401 (a fixture)
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-from scan_worker import ScanWorker  # noqa: E402
-from upstream import Upstream  # noqa: E402
+from scan_worker import ScanWorker
+from upstream import Upstream
 
 LIMIT = 8
 REFUSAL = f"the limit is {LIMIT} levels"

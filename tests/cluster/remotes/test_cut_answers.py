@@ -5,7 +5,6 @@ import pathlib
 import random
 import shutil
 import socket
-import sys
 import tempfile
 import threading
 
@@ -15,9 +14,7 @@ import caisson
 from caisson import Cluster
 from client_programs import Containerd, Docker
 from clients import Client, tar_of
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-from upstream import Upstream  # noqa: E402  pylint: disable=wrong-import-position
+from upstream import Upstream
 
 pytestmark = pytest.mark.long
 APP = "library/app"

@@ -2,7 +2,6 @@
 the old registry off."""
 import datetime
 import json
-import sys
 
 import pytest
 
@@ -10,11 +9,9 @@ import caisson
 import command
 from caches import pages
 from caisson import digest_of, wait_until
+from docker_registry import PROGRAM, DockerRegistry
 from importing import Client, check_content
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-from docker_registry import PROGRAM, DockerRegistry  # noqa: E402  pylint: disable=wrong-import-position
-from upstream import Upstream, descriptor  # noqa: E402  pylint: disable=wrong-import-position
+from upstream import Upstream, descriptor
 
 RULES = {
     "builds": "retention: builds\nrepositories: apps/shop/web\nkeep: {newest: 3}\n",

@@ -1,5 +1,5 @@
 """Scheduled mirrors of other registries, and a second site that follows the first. All registries belong to the
-tests, on loopback: mocks (tests/lib/upstream.py) and other clusters."""
+tests, on loopback: mocks (tests/support/programs/upstream.py) and other clusters."""
 import contextlib
 import json
 import random

@@ -4,22 +4,17 @@ registry if a mirror has no answer."""
 import contextlib
 import pathlib
 import shutil
-import sys
 import tempfile
 
 import pytest
 
 import caisson
+import docker_registry
 from caches import APP, Remote, Upstream, pages
 from caisson import Cluster, digest_of
 from client_programs import Containerd, Docker
 from clients import Client, tar_of
-
-for folder in ("lib", "nemesis", "released"):
-    sys.path.insert(0, str(caisson.ROOT / "tests" / folder))
-# pylint: disable=wrong-import-position
-import docker_registry  # noqa: E402
-from stored import own_network  # noqa: E402
+from stored import own_network
 
 pytestmark = pytest.mark.long
 NETWORKS = "remote_networks: [127.0.0.1]\n"

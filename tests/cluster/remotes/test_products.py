@@ -1,5 +1,5 @@
 """Remotes, virtual repositories, mirrors and imports, each against the stand-in of every product
-(tests/lib/products.py). The stand-ins belong to the tests, on loopback."""
+(tests/support/programs/products.py). The stand-ins belong to the tests, on loopback."""
 import contextlib
 import itertools
 import json

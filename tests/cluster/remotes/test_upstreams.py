@@ -4,7 +4,6 @@ import contextlib
 import itertools
 import socket
 import subprocess
-import sys
 
 import pytest
 
@@ -13,9 +12,7 @@ import command
 from caisson import Cluster, digest_of
 from connections import make_server_certificate
 from forward_proxy import ForwardProxy
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-from upstream import Upstream  # noqa: E402  pylint: disable=wrong-import-position
+from upstream import Upstream
 
 PASSWORD = "s3cret word"
 numbers = itertools.count(1)

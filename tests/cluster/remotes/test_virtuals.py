@@ -3,7 +3,6 @@ serves all of it, whatever others push here or publish there. The other registri
 loopback."""
 import itertools
 import json
-import sys
 import time
 
 import pytest
@@ -14,9 +13,7 @@ from accounts import new_key, new_user
 from artifacts import push_chart
 from caisson import BUSY, Cluster, wait_until
 from pipelines import new_name, new_pipeline, put_pipeline, two_stages
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-from upstream import Mood, Upstream  # noqa: E402  pylint: disable=wrong-import-position
+from upstream import Mood, Upstream
 
 numbers = itertools.count(1)
 

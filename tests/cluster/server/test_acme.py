@@ -6,17 +6,14 @@ import os
 import socket
 import ssl
 import subprocess
-import sys
 
 import pytest
 
 import caisson
 import clients
+import go_tool
 from client_programs import Person
 from tls_node import make_certificate
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import go_tool  # noqa: E402
 
 LIFE = 60  # Lifetime of a certificate in seconds: the next one is ordered within 48.
 DAY = 24 * 3600

@@ -4,16 +4,13 @@ import contextlib
 import hashlib
 import http.client
 import re
-import sys
 
 import pytest
 
 import caisson
+import round_robin
 from openapi import changing
 from versions import NEXT, run_version
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import round_robin  # noqa: E402
 
 BROWSER = {"Accept": "text/html,application/xhtml+xml,*/*;q=0.8"}
 REGISTRY = ["/v2/", "/v2/_catalog", "/v2/headers/web/manifests/1.0", "/v2/headers/web/tags/list", "/v2/headers/none/x",

@@ -1,6 +1,5 @@
 """The web page in a real browser: every view on a desktop and on a phone, in light and dark mode, with malicious
 content, and with hidden content."""
-import sys
 import time
 import urllib.parse
 
@@ -9,10 +8,8 @@ import pytest
 import caisson
 from browser import DESK, PHONE, axe
 from releases import HOSTILE, commit_of, login, page_as
+from scan_worker import ScanWorker
 from signer import SPDX, Attacher, spdx
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-from scan_worker import ScanWorker  # noqa: E402
 
 pytestmark = pytest.mark.long
 

@@ -1,15 +1,12 @@
 """Browsing repositories in a real browser: folders, sorting, filters, and the search for a package."""
-import sys
 import uuid
 
 import pytest
 
 import caisson
+import scanning
 from artifacts import fill_folder
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import scanning  # noqa: E402
-from scan_worker import Finding, ScanWorker  # noqa: E402
+from scan_worker import Finding, ScanWorker
 
 pytestmark = pytest.mark.long
 

@@ -1,15 +1,12 @@
 """The tabs of an image in a real browser."""
 import json
-import sys
 
 import pytest
 
 import caisson
 from pipelines import ask, new_name, put_pipeline, two_stages
+from scan_worker import ScanWorker
 from signer import SPDX, Attacher, Signer, spdx
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-from scan_worker import ScanWorker  # noqa: E402
 
 pytestmark = pytest.mark.long
 

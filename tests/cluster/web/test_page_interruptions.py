@@ -1,17 +1,14 @@
 """The web page during interruptions: nodes, logins and connections end, and pages of other web sites interfere."""
 import contextlib
 import http.server
-import sys
 import threading
 import time
 
 import pytest
 
 import caisson
+import round_robin
 from releases import login, page_as
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-import round_robin  # noqa: E402
 
 pytestmark = pytest.mark.long
 

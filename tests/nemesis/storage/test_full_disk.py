@@ -12,7 +12,6 @@ import pathlib
 import random
 import select
 import socket
-import sys
 
 import pytest
 
@@ -21,9 +20,7 @@ import caisson
 import command
 import disks as disks_module
 import harness
-
-sys.path.insert(0, str(caisson.ROOT / "tests" / "lib"))
-from upstream import Upstream  # noqa: E402  pylint: disable=wrong-import-position
+from upstream import Upstream
 
 MIB = 1 << 20
 MARK = 40 * MIB
