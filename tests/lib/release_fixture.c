@@ -34,7 +34,7 @@ struct bytes release_repository(const char *stage)
                                                 : "prod/shop/web");
 }
 
-static void split_tags(const char *tags, struct promotion_request_item *item)
+void release_split_tags(const char *tags, struct promotion_request_item *item)
 {
     while (*tags != '\0') {
         size_t size = strcspn(tags, "+");
@@ -51,7 +51,7 @@ struct digest release_push(struct catalog_fixture *fixture, const char *image, c
     struct digest digest = fixture_image(fixture, "dev/shop/web", image, NULL);
     char tag[TAG_MAX_SIZE + 1];
 
-    split_tags(tags, &item);
+    release_split_tags(tags, &item);
     for (size_t i = 0; i < item.n_tags; i++) {
         tag_copy(tag, item.tags[i]);
         (void)fixture_image(fixture, "dev/shop/web", image, tag);
@@ -78,8 +78,8 @@ static struct release_result write_request(struct catalog_fixture *fixture, cons
     return result;
 }
 
-static struct release_result send_request(struct catalog_fixture *fixture, const char *stage,
-                                          struct promotion_request *request)
+struct release_result release_send(struct catalog_fixture *fixture, const char *stage,
+                                   struct promotion_request *request)
 {
     struct buffer command;
     struct release_result result = write_request(fixture, stage, request, &command);
@@ -99,8 +99,8 @@ struct release_result release_request(struct catalog_fixture *fixture, const cha
     struct promotion_request_item item = {
         .source = release_repository(strcmp(stage, "prod") == 0 ? "test" : "dev"), .root = *image};
 
-    split_tags(tags, &item);
-    return send_request(fixture, stage, &(struct promotion_request){.items = &item, .n_items = 1});
+    release_split_tags(tags, &item);
+    return release_send(fixture, stage, &(struct promotion_request){.items = &item, .n_items = 1});
 }
 
 struct release_result release_commit(struct catalog_fixture *fixture, struct release_result open)
@@ -123,8 +123,8 @@ struct release_result release_request_withdrawal(struct catalog_fixture *fixture
 {
     struct promotion_request_item item = {.source = release_repository(stage), .root = *image};
 
-    split_tags(tags, &item);
-    return send_request(fixture, stage,
+    release_split_tags(tags, &item);
+    return release_send(fixture, stage,
                         &(struct promotion_request){.kind = KIND_ROLLBACK,
                                                     .items = &item,
                                                     .n_leaving = 1,
@@ -213,7 +213,8 @@ static struct promotion_request_item *item_of(struct preview *preview, const str
     size_t *n = is_entering ? &preview->n_entering : &preview->n_leaving;
 
     for (size_t i = 0; i < *n; i++) {
-        if (digest_equal(&items[i].root, digest)) {
+        if (digest_equal(&items[i].root, digest) &&
+            bytes_equal(items[i].source, preview->reading.part.only)) {
             return &items[i];
         }
     }
@@ -279,25 +280,60 @@ struct release_result release_request_rollback_because(struct catalog_fixture *f
                                                        enum release_rollback how,
                                                        const char *reason)
 {
+    return release_request_wish(
+        fixture, stage, &(struct release_wish){.revision = revision, .how = how, .reason = reason});
+}
+
+/* False: the preview fails. */
+static bool add_repository(struct preview *preview, struct bytes repository,
+                           enum release_rollback how)
+{
+    struct environment_part *part = &preview->reading.part;
+
+    part->only = repository;
+    if (!add_moved_tags(preview) ||
+        (how != ROLL_BACK_ONLY_TAGS &&
+         rollback_find_releases(&preview->reading.txn, part->stage, part->only, &part->instant,
+                                add_release, preview, NULL) != OK)) {
+        return false;
+    }
+    if (how == ROLL_BACK_AND_DELETE_TAGS) {
+        add_newer_tags(preview);
+    }
+    return true;
+}
+
+static bool add_repositories(struct preview *preview, const struct release_wish *wish)
+{
+    struct environment_part all = preview->reading.part;
+    struct bytes name = BYTES_NONE;
+
+    all.only = wish->is_whole_stage ? BYTES_NONE : all.only;
+    while ((name = environment_next_repository(&preview->reading.txn, &all, name)).size > 0) {
+        if (!add_repository(preview, name, wish->how)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+struct release_result release_request_wish(struct catalog_fixture *fixture, const char *stage,
+                                           const struct release_wish *wish)
+{
     struct preview *preview = memory_zero(sizeof *preview);
-    const struct environment_part *part = &preview->reading.part;
     struct promotion_request request = {
-        .kind = KIND_ROLLBACK, .items = preview->entering, .reason = text_of(reason)};
+        .kind = KIND_ROLLBACK, .items = preview->entering, .reason = text_of(wish->reason)};
     struct release_result result = {.is_committed = false};
-    bool is_possible = begin_reading(fixture, stage, revision, &preview->reading) &&
-                       add_moved_tags(preview);
+    bool is_possible = begin_reading(fixture, stage, wish->revision, &preview->reading) &&
+                       add_repositories(preview, wish);
     struct buffer command;
 
-    if (is_possible && how != ROLL_BACK_ONLY_TAGS) {
-        is_possible = rollback_find_releases(&preview->reading.txn, part->stage, part->only,
-                                             &part->instant, add_release, preview, NULL) == OK;
-        request.rollback = (struct rollback_terms){.preview_index = fixture->index,
-                                                   .revision = revision,
-                                                   .hold = ROLLBACK_HOLDS_REPOSITORY,
-                                                   .is_chosen = part->stage->is_forward_only};
-    }
-    if (is_possible && how == ROLL_BACK_AND_DELETE_TAGS) {
-        add_newer_tags(preview);
+    if (wish->how != ROLL_BACK_ONLY_TAGS) {
+        request.rollback = (struct rollback_terms){
+            .preview_index = fixture->index,
+            .revision = wish->revision,
+            .hold = wish->is_whole_stage ? ROLLBACK_HOLDS_STAGE : ROLLBACK_HOLDS_REPOSITORY,
+            .is_chosen = preview->reading.part.stage->is_forward_only && !wish->is_implicit};
     }
     request.n_items = preview->n_entering;
     request.n_leaving = preview->n_leaving;

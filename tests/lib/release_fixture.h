@@ -24,6 +24,12 @@ struct bytes release_repository(const char *stage);
 /* Push the image to dev, once for each tag. */
 struct digest release_push(struct catalog_fixture *fixture, const char *image, const char *tags);
 
+/* Add a list of tags to an item, which borrows them. */
+void release_split_tags(const char *tags, struct promotion_request_item *item);
+/* Send any request for the stage, as the user "ci". This fills in its pipeline and stage. */
+struct release_result release_send(struct catalog_fixture *fixture, const char *stage,
+                                   struct promotion_request *request);
+
 /* Only request the promotion of an image into the stage. */
 struct release_result release_request(struct catalog_fixture *fixture, const char *stage,
                                       const struct digest *image, const char *tags);
@@ -45,6 +51,16 @@ struct release_result release_request_rollback_because(struct catalog_fixture *f
                                                        const char *stage, uint64_t revision,
                                                        enum release_rollback how,
                                                        const char *reason);
+/* The same with all choices. */
+struct release_wish {
+    uint64_t revision;
+    enum release_rollback how;
+    const char *reason;
+    bool is_whole_stage; /* Also roll back the other services. */
+    bool is_implicit;    /* The server has chosen the revision, and not the user. */
+};
+struct release_result release_request_wish(struct catalog_fixture *fixture, const char *stage,
+                                           const struct release_wish *wish);
 /* Request the withdrawal of an image. tags: those to delete, or "". */
 struct release_result release_request_withdrawal(struct catalog_fixture *fixture, const char *stage,
                                                  const struct digest *image, const char *tags);

@@ -6,25 +6,16 @@
 #include "promotion/releases/kept_tags.h"
 #include "promotion/releases/lockfile.h"
 #include "promotion/retention/protection.h"
-#include "tests/lib/release_fixture.h"
+#include "tests/lib/release_story.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define COUNT(array) (sizeof(array) / sizeof(array)[0])
-#define IMAGES_MAX   64
 #define SOAK         ",\"gates\":[{\"id\":\"soak\",\"type\":\"soak\",\"min\":\"1h\"}]"
 
-/* The steps of a history in stage test are separated by ", ":
- *
- *   TAGS          promote the image that is named after the first of these tags
- *   NAME/TAGS     promote the image with that name
- *   <N            roll back to revision N; "<<N" also deletes tags, and "<-N" names only tags
- *   -NAME         withdraw an image
- *
- * The answer lists the current releases by name, oldest first. The leader has a '*', the one that
- * the lockfile pins has a '@' if it is another, and withdrawn ones follow with a '-'. */
+/* The steps and the answers are explained in release_story.h. */
 static const struct history {
     const char *steps, *answer;
     bool needs_level_9; /* It cannot happen before, differed then, or it leaves no trace in the
@@ -90,122 +81,25 @@ static const struct history {
     {"2.0.0, 1.9.1, -2.0.0, <2", "*2.0.0 1.9.1", true},
 };
 
-struct story {
-    struct catalog_fixture fixture;
-    char names[IMAGES_MAX][32];
-    struct digest digests[IMAGES_MAX];
-    size_t n;
-};
-
-static const struct digest *image_of(struct story *story, const char *name, size_t size)
-{
-    size_t i = 0;
-
-    while (i < story->n && !bytes_equal_string(bytes_of(name, size), story->names[i])) {
-        i++;
-    }
-    if (i == story->n) {
-        assert_true(story->n++ < IMAGES_MAX);
-        snprintf(story->names[i], sizeof story->names[i], "%.*s", (int)size, name);
-        story->digests[i] = release_push(&story->fixture, story->names[i], "");
-    }
-    return &story->digests[i];
-}
-
-static struct release_result request_step(struct story *story, const char *step)
-{
-    const char *slash = strchr(step, '/');
-
-    if (step[0] == '<') {
-        return release_request_rollback(&story->fixture, "test",
-                                        strtoull(step + strspn(step, "<-"), NULL, 10),
-                                        step[1] == '<'   ? ROLL_BACK_AND_DELETE_TAGS
-                                        : step[1] == '-' ? ROLL_BACK_ONLY_TAGS
-                                                         : ROLL_BACK);
-    }
-    if (step[0] == '-') {
-        return release_request_withdrawal(&story->fixture, "test",
-                                          image_of(story, step + 1, strlen(step + 1)), "");
-    }
-    return release_request(&story->fixture, "test", image_of(story, step, strcspn(step, "+/")),
-                           slash != NULL ? slash + 1 : step);
-}
-
-static void play(struct story *story, const char *steps)
-{
-    char text[256], *rest;
-
-    snprintf(text, sizeof text, "%s", steps);
-    for (char *step = strtok_r(text, ", ", &rest); step != NULL;
-         step = strtok_r(NULL, ", ", &rest)) {
-        struct release_result result = release_commit(&story->fixture, request_step(story, step));
-
-        if (!result.is_committed) {
-            fail_msg("%s: the step %s failed: %s", steps, step, result.last.text);
-        }
-    }
-}
-
-static struct story *open_story(unsigned level, const char *test, const char *prod)
-{
-    struct story *story = memory_zero(sizeof *story);
-
-    release_fixture_open(&story->fixture, level, test, prod);
-    return story;
-}
-
-static void end_story(struct story *story)
-{
-    fixture_end(&story->fixture);
-    free(story);
-}
-
-static const struct digest *named(struct story *story, const char *name)
-{
-    return image_of(story, name, strlen(name));
-}
-
 static void assert_answer(struct story *story, const char *steps, const char *answer,
                           const char *source)
 {
-    static struct release_list list;
-    struct buffer text;
+    const struct story_answer found = story_releases(story, "web", 0);
 
-    release_read_list(&story->fixture, "test", 0, &list);
-    buffer_init(&text, 1024);
-    for (const struct release *release = list.releases; release < list.releases + list.n;
-         release++) {
-        size_t i = 0;
-
-        while (!digest_equal(&story->digests[i], &release->digest)) {
-            i++;
-        }
-        buffer_print(&text, " %s%s",
-                     release == release_list_leader(&list)   ? "*"
-                     : release == release_list_latest(&list) ? "@"
-                                                             : "",
-                     story->names[i]);
+    if (strcmp(found.text, answer) != 0) {
+        fail_msg("%s: %s says %s instead of %s", steps, source, found.text, answer);
     }
-    for (size_t i = 0; i < story->n; i++) {
-        if (release_read_state(&story->fixture, "test", &story->digests[i]) == RELEASE_WITHDRAWN) {
-            buffer_print(&text, " -%s", story->names[i]);
-        }
-    }
-    if (text.size == 0 || strcmp(buffer_string(&text) + 1, answer) != 0) {
-        fail_msg("%s: %s says%s instead of %s", steps, source, buffer_string(&text), answer);
-    }
-    buffer_release(&text);
 }
 
 static void test_releases__follow_the_rules(void **state)
 {
     (void)state;
     for (size_t i = 0; i < COUNT(histories); i++) {
-        struct story *story = open_story(SHOP_LEVEL_OWN, "", "");
+        struct story *story = story_open(SHOP_LEVEL_OWN, "", "");
 
-        play(story, histories[i].steps);
+        story_play(story, histories[i].steps);
         assert_answer(story, histories[i].steps, histories[i].answer, "the stored list");
-        end_story(story);
+        story_end(story);
     }
 }
 
@@ -219,14 +113,14 @@ static void test_releases__are_the_same_before_and_after_an_upgrade(void **state
         if (history->needs_level_9) {
             continue;
         }
-        story = open_story(LEVEL_8, "", "");
-        play(story, history->steps);
+        story = story_open(LEVEL_8, "", "");
+        story_play(story, history->steps);
         assert_answer(story, history->steps, history->answer, "the replay");
         release_upgrade(&story->fixture);
         assert_answer(story, history->steps, history->answer, "the waiting migration");
         assert_true(release_migrate(&story->fixture, 1) > 0);
         assert_answer(story, history->steps, history->answer, "the migration");
-        end_story(story);
+        story_end(story);
     }
 }
 
@@ -234,63 +128,63 @@ static void test_releases__from_before_the_upgrade_can_be_restored(void **state)
 {
     (void)state;
     for (unsigned is_migrated = 0; is_migrated < 2; is_migrated++) {
-        struct story *story = open_story(LEVEL_8, "", "");
+        struct story *story = story_open(LEVEL_8, "", "");
 
-        play(story, "9fc0a1b, 0a1b2c3, 1b2c3d4");
-        assert_int_equal(request_step(story, "<1").last.error, ERROR_UNSUPPORTED);
+        story_play(story, "9fc0a1b, 0a1b2c3, 1b2c3d4");
+        assert_int_equal(story_request(story, "<1").last.error, ERROR_UNSUPPORTED);
         release_upgrade(&story->fixture);
         if (is_migrated) {
             (void)release_migrate(&story->fixture, 1000);
         }
-        play(story, "<1");
+        story_play(story, "<1");
         (void)release_migrate(&story->fixture, 1000);
         assert_answer(story, "a rollback", "*9fc0a1b -0a1b2c3 -1b2c3d4", "the list");
-        end_story(story);
+        story_end(story);
     }
 }
 
 static void test_releases__beyond_the_limits_are_reported(void **state)
 {
-    struct story *story = open_story(SHOP_LEVEL_OWN, "", "");
+    struct story *story = story_open(SHOP_LEVEL_OWN, "", "");
     static struct release_list list;
     char tag[32];
 
     (void)state;
-    play(story, "9.0.0");
+    story_play(story, "9.0.0");
     for (unsigned i = 1; i <= RELEASE_LINES_MAX; i++) {
         release_read_list(&story->fixture, "test", 0, &list);
         assert_int_equal(list.n, i);
         assert_false(list.is_incomplete);
         snprintf(tag, sizeof tag, "1.0.0-os%c%c", 'a' + i / 26, 'a' + i % 26);
-        play(story, tag);
+        story_play(story, tag);
     }
     release_read_list(&story->fixture, "test", 0, &list);
     assert_int_equal(list.n, RELEASE_LINES_MAX);
     assert_true(list.is_incomplete);
     assert_string_equal(release_list_leader(&list)->version, "9.0.0");
-    end_story(story);
+    story_end(story);
 }
 
 static void test_releases__of_a_revived_request_do_not_replace_later_ones(void **state)
 {
-    struct story *story = open_story(SHOP_LEVEL_OWN, "", "");
-    struct release_result old = request_step(story, "9fc0a1b");
+    struct story *story = story_open(SHOP_LEVEL_OWN, "", "");
+    struct release_result old = story_request(story, "9fc0a1b");
 
     (void)state;
-    play(story, "0a1b2c3");
+    story_play(story, "0a1b2c3");
     assert_true(release_commit(&story->fixture, old).is_committed);
     assert_answer(story, "a revived request", "*0a1b2c3", "the list");
-    end_story(story);
+    story_end(story);
 }
 
 static void test_releases__with_numbered_suffixes_are_variants_at_level_9(void **state)
 {
-    struct story *story = open_story(LEVEL_9, "", "");
+    struct story *story = story_open(LEVEL_9, "", "");
 
     (void)state;
-    play(story, "1.0.0-os1, 1.0.1-os2, 1.4.2, 1.4.2-hotfix1");
+    story_play(story, "1.0.0-os1, 1.0.1-os2, 1.4.2, 1.4.2-hotfix1");
     assert_answer(story, "suffixes", "1.0.0-os1 1.0.1-os2 *1.4.2 @1.4.2-hotfix1", "level 9");
-    end_story(story);
+    story_end(story);
 }
 
 /* --- tag rules and the version gate ----------------------------------------------------------- */
@@ -329,17 +223,17 @@ static void test_tags__short_ones_move_and_old_versions_stay_out(void **state)
     (void)state;
     for (size_t i = 0; i < 2 * COUNT(rows); i++) {
         bool is_old = i % 2 == 1;
-        struct story *story = open_story(is_old ? LEVEL_9 : SHOP_LEVEL_OWN, rows[i / 2].stage, "");
+        struct story *story = story_open(is_old ? LEVEL_9 : SHOP_LEVEL_OWN, rows[i / 2].stage, "");
         struct release_result result;
 
-        play(story, rows[i / 2].steps);
-        result = release_commit(&story->fixture, request_step(story, rows[i / 2].last));
+        story_play(story, rows[i / 2].steps);
+        result = release_commit(&story->fixture, story_request(story, rows[i / 2].last));
         if ((result.is_committed || result.last.is_repeat) !=
             (is_old ? rows[i / 2].commits_at_level_9 : rows[i / 2].commits)) {
             fail_msg("%s, %s%s: \"%s\"", rows[i / 2].steps, rows[i / 2].last,
                      is_old ? " at level 9" : "", result.last.text);
         }
-        end_story(story);
+        story_end(story);
     }
 }
 
@@ -358,14 +252,14 @@ static void test_retention__keeps_patches_only_while_a_rollback_needs_them(void 
 
     (void)state;
     for (size_t i = 0; i < 2 * COUNT(rows); i++) {
-        struct story *story = open_story(i % 2 == 1 ? LEVEL_9 : SHOP_LEVEL_OWN,
+        struct story *story = story_open(i % 2 == 1 ? LEVEL_9 : SHOP_LEVEL_OWN,
                                          ",\"tags\":{\"keepRevisions\":2}", "");
         struct protection protection;
         struct catalog_txn txn;
         struct reason why;
         char kept[8] = "";
 
-        play(story, rows[i / 2].steps);
+        story_play(story, rows[i / 2].steps);
         catalog_read(story->fixture.catalog, &txn);
         protection_open(&txn, release_repository("test"), story->fixture.time_ms, &protection);
         for (size_t k = 0; k < story->n; k++) {
@@ -377,7 +271,7 @@ static void test_retention__keeps_patches_only_while_a_rollback_needs_them(void 
         protection_close(&protection);
         catalog_read_end(&txn);
         assert_string_equal(kept, i % 2 == 1 ? rows[i / 2].kept_at_level_9 : rows[i / 2].kept);
-        end_story(story);
+        story_end(story);
     }
 }
 
@@ -394,14 +288,14 @@ static void test_names__are_the_same_in_lists_and_lockfiles(void **state)
 
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
-        struct story *story = open_story(SHOP_LEVEL_OWN, "", "");
+        struct story *story = story_open(SHOP_LEVEL_OWN, "", "");
         struct environment_part part = {.instant = ENVIRONMENT_NOW};
         struct pipeline *pipeline = NULL;
         struct lockfile_choice choice;
         struct catalog_txn txn;
         struct releases stored;
 
-        play(story, rows[i][0]);
+        story_play(story, rows[i][0]);
         catalog_read(story->fixture.catalog, &txn);
         part.only = release_repository("test");
         part.stage = repository_stage(&txn, part.only, &pipeline);
@@ -414,7 +308,7 @@ static void test_names__are_the_same_in_lists_and_lockfiles(void **state)
         releases_close(&stored);
         pipeline_release(pipeline);
         catalog_read_end(&txn);
-        end_story(story);
+        story_end(story);
     }
 }
 
@@ -422,59 +316,59 @@ static void test_names__are_the_same_in_lists_and_lockfiles(void **state)
 
 static void test_withdrawal__restarts_the_soak_time(void **state)
 {
-    struct story *story = open_story(SHOP_LEVEL_OWN, "", SOAK);
+    struct story *story = story_open(SHOP_LEVEL_OWN, "", SOAK);
     struct catalog_fixture *fixture = &story->fixture;
     struct release_result open;
 
     (void)state;
-    play(story, "1.0.0, 1.1.0");
-    open = release_request(fixture, "prod", named(story, "1.1.0"), "1.1.0");
-    play(story, "<1");
+    story_play(story, "1.0.0, 1.1.0");
+    open = release_request(fixture, "prod", story_image(story, "1.1.0"), "1.1.0");
+    story_play(story, "<1");
     fixture->time_ms += 2 * HOUR_MS;
     assert_string_equal(release_commit(fixture, open).last.code, "SOAK_NOT_CURRENT");
-    play(story, "1.1.0");
+    story_play(story, "1.1.0");
     assert_string_equal(release_commit(fixture, open).last.code, "SOAK_TOO_SHORT");
     fixture->time_ms += HOUR_MS;
     assert_true(release_commit(fixture, open).is_committed);
-    end_story(story);
+    story_end(story);
 }
 
 static void test_withdrawal__supersedes_what_its_user_has_not_seen(void **state)
 {
-    struct story *story = open_story(SHOP_LEVEL_OWN, "", "");
+    struct story *story = story_open(SHOP_LEVEL_OWN, "", "");
     struct release_result open;
 
     (void)state;
-    play(story, "1.0.0, 1.1.0");
-    open = request_step(story, "1.1.0/next");
-    play(story, "<1");
+    story_play(story, "1.0.0, 1.1.0");
+    open = story_request(story, "1.1.0/next");
+    story_play(story, "<1");
     assert_string_equal(release_commit(&story->fixture, open).last.code, "RELEASE_CHANGED");
     assert_int_equal(shop_state(&story->fixture, open.name), PROMOTION_SUPERSEDED);
 
-    play(story, "1.2.0");
-    open = request_step(story, "<3");
-    play(story, "1.3.0");
+    story_play(story, "1.2.0");
+    open = story_request(story, "<3");
+    story_play(story, "1.3.0");
     assert_string_equal(release_commit(&story->fixture, open).last.code, "RELEASE_CHANGED");
     assert_answer(story, "a late rollback", "*1.3.0 -1.1.0", "the list");
-    end_story(story);
+    story_end(story);
 }
 
 static void test_rollback__of_a_retag_keeps_the_tag_out_of_the_next_stage(void **state)
 {
-    struct story *story = open_story(SHOP_LEVEL_OWN, "", "");
+    struct story *story = story_open(SHOP_LEVEL_OWN, "", "");
     struct catalog_fixture *fixture = &story->fixture;
-    const struct digest *image = named(story, "1.0.0");
+    const struct digest *image = story_image(story, "1.0.0");
     struct release_result old, retagged;
 
     (void)state;
-    play(story, "1.0.0+stable, 1.0.1+stable, <1, 1.0.0/1.1.0");
+    story_play(story, "1.0.0+stable, 1.0.1+stable, <1, 1.0.0/1.1.0");
     old = release_request(fixture, "prod", image, "1.0.0+stable");
     retagged = release_request(fixture, "prod", image, "1.1.0");
-    play(story, "<3");
+    story_play(story, "<3");
     assert_string_equal(release_commit(fixture, retagged).last.code, "RELEASE_CHANGED");
     assert_true(release_commit(fixture, old).is_committed);
     assert_true(release_promote(fixture, "prod", image, "1.1.0").is_committed);
-    end_story(story);
+    story_end(story);
 }
 
 static void add_kept_tag(void *data, struct bytes repository, struct bytes tag, bool is_channel)
@@ -517,26 +411,26 @@ static void test_rollback__names_the_tags_that_stay_on_withdrawn_releases(void *
 
     (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) {
-        struct story *story = open_story(SHOP_LEVEL_OWN, "", "");
+        struct story *story = story_open(SHOP_LEVEL_OWN, "", "");
         struct release_result open;
 
-        play(story, cases[i][0]);
-        open = request_step(story, cases[i][1]);
+        story_play(story, cases[i][0]);
+        open = story_request(story, cases[i][1]);
         assert_kept_tags(story, open.name, cases[i][2]);
         assert_true(release_commit(&story->fixture, open).is_committed);
         assert_kept_tags(story, open.name, cases[i][2]);
-        end_story(story);
+        story_end(story);
     }
 }
 
 static void test_withdrawal__passes_only_the_gates_that_are_not_about_content(void **state)
 {
-    struct story *story = open_story(SHOP_LEVEL_OWN, "", "");
+    struct story *story = story_open(SHOP_LEVEL_OWN, "", "");
     struct catalog_fixture *fixture = &story->fixture;
     struct release_result open;
 
     (void)state;
-    play(story, "2.0.0, 1.9.1");
+    story_play(story, "2.0.0, 1.9.1");
     assert_int_equal(
         shop_pipeline(fixture, "shop",
                       "{\"pipeline\":\"shop\",\"stages\":["
@@ -549,24 +443,24 @@ static void test_withdrawal__passes_only_the_gates_that_are_not_about_content(vo
                       "\"rules\":[{\"min\":1}]}]}]}"),
         OK);
     shop_user(fixture, "tina", "test/**", ACTION_PULL | ACTION_APPROVE);
-    open = request_step(story, "-1.9.1");
+    open = story_request(story, "-1.9.1");
     assert_string_equal(release_commit(fixture, open).last.code, "APPROVALS_MISSING");
     assert_int_equal(shop_decide(fixture, "alice", open.name, true).status, ERROR_NOT_ELIGIBLE);
     assert_int_equal(shop_decide(fixture, "tina", open.name, true).status, OK);
     assert_true(release_commit(fixture, open).is_committed);
-    assert_int_equal(request_step(story, "-2.0.0").last.error, ERROR_CONFLICT); /* The only one. */
-    end_story(story);
+    assert_int_equal(story_request(story, "-2.0.0").last.error, ERROR_CONFLICT); /* The only one. */
+    story_end(story);
 }
 
 static void test_withdrawal__frees_short_tags_but_not_versions(void **state)
 {
-    struct story *story = open_story(SHOP_LEVEL_OWN, "", "");
+    struct story *story = story_open(SHOP_LEVEL_OWN, "", "");
 
     (void)state;
-    play(story, "1.0.0, 1.1.0+1.1+next, <<1");
-    assert_int_equal(request_step(story, "other/1.1.0").last.error, ERROR_CONFLICT);
-    play(story, "1.1.1+1.1+next, 1.1.0");
-    end_story(story);
+    story_play(story, "1.0.0, 1.1.0+1.1+next, <<1");
+    assert_int_equal(story_request(story, "other/1.1.0").last.error, ERROR_CONFLICT);
+    story_play(story, "1.1.1+1.1+next, 1.1.0");
+    story_end(story);
 }
 
 int main(void)

@@ -1,0 +1,84 @@
+#ifndef TESTS_LIB_RELEASE_STORY_H
+#define TESTS_LIB_RELEASE_STORY_H
+
+#include "tests/lib/release_fixture.h"
+
+/* Histories of the stage "test" of release_fixture.h, written as text for the rows of tables.
+ *
+ * An IMAGE is written as TAGS or NAME/TAGS. Without a name, the first tag names it, and the name
+ * decides its digest. It belongs to the service "web", unless it begins with another, as in
+ * "api:1.0.0+stable". The steps of a story are separated by ", ":
+ *
+ *   IMAGE         promote it; "IMAGE&IMAGE" promotes a set
+ *   -IMAGE        withdraw it; only "-NAME/TAGS" deletes tags
+ *   <N            roll web back to revision N. These marks may come before the number:
+ *                 '<' deletes the newer tags, '-' names only tags, '*' rolls back all services,
+ *                 and '~' leaves the choice of the revision to the server
+ *   ?STEP         only request one of the above
+ *   !IMAGE        push it to dev
+ *   ^IMAGE        push it to test
+ *   ~TAG          delete the tag in test
+ *   #NAME         delete the image in test
+ *   $NAME         push a signature of the image to test, with a tag such as sha256-HEX.sig
+ *   =WORD         "=open" and "=close" let test accept pushes and end that, "=forward" sets
+ *                 forward_only, "=upgrade" raises the level to 9, "=migrate" migrates, and
+ *                 "=import" imports the tags of web from dev
+ *
+ * A push or a deletion opens the stage for that moment if it is closed. */
+
+#define STORY_IMAGES_MAX 64
+#define STORY_TEXT_MAX   512
+
+struct story {
+    struct catalog_fixture fixture;
+    const char *settings, *prod_settings; /* More members of the stages test and prod. */
+    bool is_open, is_forward_only;
+    const char *reason;                   /* For the next rollbacks. */
+    struct release_result last, previous; /* The last two requests. */
+    char names[STORY_IMAGES_MAX][32];
+    struct digest digests[STORY_IMAGES_MAX];
+    size_t n;
+};
+
+/* The arguments are those of release_fixture_open(). Call story_end(). */
+struct story *story_open(unsigned level, const char *test, const char *prod);
+/* Open a story at this program's level, and play these steps. settings may be NULL. */
+struct story *story_tell(const char *settings, const char *steps);
+void story_end(struct story *story);
+
+/* All steps must succeed. */
+void story_play(struct story *story, const char *steps);
+/* Request a promotion, a withdrawal or a rollback, which may be refused. */
+struct release_result story_request(struct story *story, const char *step);
+
+/* The digest of the image with this name. A new one is pushed to dev. */
+const struct digest *story_image(struct story *story, const char *name);
+/* The name of an image; "none" for algorithm 0. */
+const char *story_name(const struct story *story, const struct digest *digest);
+
+/* A reader of the stage test. Its part is the service web as it is now. */
+struct story_view {
+    struct catalog_txn txn;
+    struct pipeline *pipeline;
+    struct environment_part part;
+};
+/* revision: 0 for now. Call story_view_close() before the next step. */
+void story_view_open(struct story *story, uint64_t revision, struct story_view *out);
+void story_view_close(struct story_view *view);
+/* Open the releases of the view's part. Call releases_close(). */
+void story_view_releases(struct story_view *view, struct releases *out);
+
+/* A text to compare with a row. It starts as zeros. */
+struct story_answer {
+    char text[STORY_TEXT_MAX];
+};
+/* Append a word, after a space unless it is the first. */
+void story_say(struct story_answer *answer, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+/* The service's current releases by name, oldest first. The leader has a '*', the one that the
+ * lockfile pins has a '@' if it is another, and withdrawn ones follow with a '-'. */
+struct story_answer story_releases(struct story *story, const char *service, uint64_t revision);
+/* Returns 1 if the answer is wrong, after it has printed the row and both texts. Otherwise 0. */
+unsigned story_compare(const char *row, struct story_answer answer, const char *expected);
+
+#endif
