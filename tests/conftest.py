@@ -1,10 +1,11 @@
 """What scripts/test needs from pytest: the marks that divide the tests between its runs, and a list of outcomes. It
 also fails every test during which something crashed: see tests/support/cluster/crashes.py.
 
-The list goes to the file that CAISSON_OUTCOMES names. A line is `passed`, `skipped`, `failed` or `crashed`, the seconds
-that the test took, and its name as pytest takes it. A test that crashed must not be tried again. One that
-pytest-timeout stopped counts as crashed. So does a failed teardown, because the fixture may be that of another test,
-which a retry would not run."""
+The list goes to the file that CAISSON_OUTCOMES names. A line has the outcome (see ORDER), the seconds that the test took,
+and its name as pytest takes it. Only a test that was `late` may be tried again: any other failure can mean lost, stale
+or wrong data, which a second try would hide. A test that pytest-timeout stopped counts as crashed. So does a failed
+teardown, because the fixture may be that of another test, which a retry would not run."""
+import ast
 import collections
 import contextlib
 import os
@@ -14,6 +15,7 @@ import shutil
 import signal
 import sys
 import tempfile
+import textwrap
 import threading
 import uuid
 
@@ -29,7 +31,7 @@ MARKS = {
 ONLY_FOR_LONG = {"buildah", "build-old", "containerd", "ctr", "docker", "docker-registry", "dockerd", "fish", "go",
                  "haproxy", "helm", "micromamba", "nginx", "node", "npm", "podman", "prometheus", "promtool",
                  "rclone", "samba", "umoci", "zsh"}
-ORDER = ("passed", "skipped", "failed", "crashed")
+ORDER = ("passed", "skipped", "late", "failed", "crashed")
 CRASH_IN_FAILURE = re.compile(r"CRASHED: a process|(ERROR|WARNING|SUMMARY): \w+Sanitizer|:\d+: runtime error: |"
                               r"caisson: (precondition|postcondition|check|impossible) failed: |"
                               r"Failed: Timeout \(?>")
@@ -161,11 +163,33 @@ def pytest_runtest_teardown():
     is_in_short_test = False
 
 
+def is_late(failure):
+    """Whether only a time limit was missed: see caisson.Late. An assertion must compare nothing but a duration."""
+    if failure.typename == "Late":
+        return True
+    try:
+        [statement] = ast.parse(textwrap.dedent(str(failure.traceback[-1].statement))).body
+    except (SyntaxError, ValueError, AssertionError):  # The source is missing, or is the head of a block.
+        return False
+    match statement:
+        case ast.Assert(test=ast.Compare(ops=[ast.Lt() | ast.LtE()], left=left, comparators=[limit])):
+            is_duration = "monotonic()" in ast.unparse(left) or "BUSY" in ast.unparse(limit)
+            return is_duration and failure.type is AssertionError
+    return False
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport(call):
+    report = (yield).get_result()
+    report.is_late = report.failed and call.excinfo is not None and is_late(call.excinfo)
+
+
 def pytest_runtest_logreport(report):
     """Setup, call and teardown are reported one by one: the worst of them counts."""
     before = outcomes.get(report.nodeid, "passed")
-    is_final = report.failed and (report.when == "teardown" or CRASH_IN_FAILURE.search(report.longreprtext))
-    outcome = "crashed" if is_final else report.outcome
+    outcome = "late" if getattr(report, "is_late", False) else report.outcome  # xdist reports a dead worker itself.
+    if report.failed and (report.when == "teardown" or CRASH_IN_FAILURE.search(report.longreprtext)):
+        outcome = "crashed"
     outcomes[report.nodeid] = max(before, outcome, key=ORDER.index)
     seconds[report.nodeid] += report.duration
 
@@ -189,5 +213,5 @@ def tmp_path(request, tmp_path):
     """pytest's own keeps the files of three runs, gigabytes, and a later run waits until they are removed. Here only
     those of tests that failed stay."""
     yield tmp_path
-    if outcomes.get(request.node.nodeid) not in ("failed", "crashed"):
+    if outcomes.get(request.node.nodeid) not in ("late", "failed", "crashed"):
         shutil.rmtree(tmp_path, ignore_errors=True)

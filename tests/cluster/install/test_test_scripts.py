@@ -163,24 +163,22 @@ def test_the_features_together_have_every_test_file_once():
         path for path in caisson.ROOT.glob("tests/**/test_*.py") if path.parent.name != "released")
 
 
-def test_only_an_ordinary_failure_of_a_unit_test_may_be_retried():
+def test_a_unit_test_passes_only_without_a_report_of_a_sanitizer():
     outcome = runpy.run_path(str(SCRIPTS / "run-tests"))["unit_outcome"]
-    failure = "\n 1 FAILED TEST(S)\n"
     assert outcome(True, "[  PASSED  ] 2 test(s).") == "passed"
     assert outcome(True, " 1 SKIPPED TEST(S)") == "skipped"
-    assert outcome(True, "==7==ERROR: AddressSanitizer: heap-use-after-free") == "crashed"
-    assert outcome(False, failure) == outcome(False, failure + "ERROR: LeakSanitizer: detected leaks") == "failed"
-    for output in ("", "caisson: check failed: n > 0 (a.c:1)" + failure, "a.c:1:2: runtime error: overflow" + failure,
-                   "Test failed with exception: Segmentation fault(11)" + failure):
-        assert outcome(False, output) == "crashed", output
+    assert outcome(True, "==7==ERROR: AddressSanitizer: heap-use-after-free") == "failed"
+    assert outcome(False, "") == "failed"
 
 
 FAILS_ONCE = """
-import pathlib
+import pathlib, time
+import caisson
 def test_it():
-    is_first = not pathlib.Path("seen").exists()
+    began, is_first = time.monotonic(), not pathlib.Path("seen").exists()
     pathlib.Path("seen").touch()
-    assert not is_first, "{}"
+    if is_first:
+        {}
 """
 HANGS_ONCE = """
 import pathlib, signal
@@ -217,15 +215,23 @@ def test_second():
 
 
 @pytest.mark.parametrize("source, flaky, failed", [
-    (FAILS_ONCE.format("too slow"), 1, 0),
-    (FAILS_ONCE.format("==7==ERROR: AddressSanitizer: heap-use-after-free"), 0, 1),
+    (FAILS_ONCE.format("assert time.monotonic() - began < 0"), 1, 0),
+    (FAILS_ONCE.format("assert 4 <= 1 * caisson.BUSY"), 1, 0),
+    (FAILS_ONCE.format("ask = [0, 1].pop; caisson.wait_until(lambda: ask(0) or time.sleep(1.6), 0.5, 'it')"), 1, 0),
+    (FAILS_ONCE.format("caisson.wait_until(lambda: False, 0.01, 'the tag is there')"), 0, 1),
+    (FAILS_ONCE.format("assert 'old' == 'new'"), 0, 1),
+    (FAILS_ONCE.format("assert 2 < 1"), 0, 1),
+    (FAILS_ONCE.format("assert time.monotonic() - began < 100 and 'old' == 'new'"), 0, 1),
+    (FAILS_ONCE.format("assert {}['tag'] < caisson.BUSY"), 0, 1),
+    (FAILS_ONCE.format("raise caisson.Late('==7==ERROR: AddressSanitizer: heap-use-after-free')"), 0, 1),
     (HANGS_ONCE, 0, 1),
     (FAILS_IN_A_THREAD, 0, 1),
     (FAILS_AFTER_THE_LAST_TEST, 0, 1),
-    (BROKEN_BY_ITS_NEIGHBOUR, 1, 0),
+    (BROKEN_BY_ITS_NEIGHBOUR, 0, 1),
     ("", 0, 1),
-], ids=["flaky", "sanitizer", "hang", "thread", "teardown", "neighbour", "no test"])
-def test_a_retry_is_counted_and_hides_nothing(tmp_path, source, flaky, failed):
+], ids=["slow", "slow for a busy machine", "late", "lost", "stale", "wrong number", "in time but stale", "missing",
+        "sanitizer", "hang", "thread", "teardown", "neighbour", "no test"])
+def test_only_a_late_test_is_retried(tmp_path, source, flaky, failed):
     shutil.copy(caisson.ROOT / "tests" / "conftest.py", tmp_path)
     write(tmp_path / "test_probe.py", source)
     done = call(sys.executable, "-c", f"""
@@ -233,7 +239,8 @@ import runpy
 runner = runpy.run_path({str(SCRIPTS / "run-tests")!r})
 runner["pytest"].__globals__["TEST_SECONDS"] = {1 if source is HANGS_ONCE else 120}
 runner["run_whole"](lambda: runner["pytest"](runner["parts"].Pytest(["test_probe.py"], workers=1)))
-print(runner["counts"]["failed"], "failed")""", cwd=tmp_path)
+print(runner["counts"]["failed"], "failed")""", cwd=tmp_path,
+                PYTHONPATH=f"{SCRIPTS}:{os.path.dirname(caisson.__file__)}")
     assert done.stdout.splitlines()[-2:] == [f"{flaky} flaky (passed only when retried)", f"{failed} failed"]
 
 

@@ -75,8 +75,7 @@ def test_ctr_runs_what_it_pulled(cluster, place, containerd):
     name = f"{host(cluster, 1)}/{repository}:v1"
     containerd.pull(name)
     done = containerd.try_ctr("run", "--rm", "--snapshotter", "native", name, "one")
-    if "from the registry" not in done.stdout:
-        pytest.skip(f"containerd cannot run a container here: {done.stderr.strip()[-200:]}")
+    assert done.returncode == 0 and done.stdout == "from the registry\n", done
 
 
 # --- umoci ----------------------------------------------------------------------------------------

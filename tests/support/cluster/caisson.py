@@ -151,19 +151,28 @@ def request(url, method="GET", body=None, headers=None, auth=None, timeout=60):
         connection.close()
 
 
+class Late(AssertionError):
+    """The result was right, but it came too late. Only a test that fails in this way gets a second try."""
+
+
 def wait_until(check, seconds, what):
-    """Calls check until it returns a true value, and returns that. seconds: for an idle machine."""
-    begin, last = time.monotonic(), ""
+    """Calls check until it returns a true value, and returns that. seconds: for an idle machine.
+
+    At the limit, nobody can tell a slow machine from lost data. So the wait goes on for as long again, and raises Late
+    only if the value then comes."""
+    begin, last, limit, waited = time.monotonic(), "", seconds * BUSY, 0
     while True:
         try:
             value = check()
-            if value:
-                return value
         except OSError as error:
-            last = f"\n{error!r}"
+            value, last = None, f"\n{error!r}"
+        if value and waited > limit:
+            raise Late(f"not within {limit} s, but after {waited:.1f} s: {what}")
+        if value:
+            return value
         waited = time.monotonic() - begin
-        if waited > seconds * BUSY:
-            raise AssertionError(f"not within {seconds * BUSY} s: {what}{last}")
+        if waited > 2 * limit:
+            raise AssertionError(f"not within {limit} s: {what}{last}")
         time.sleep(min(max(0.05, waited / 8), 0.5))  # Checks take time from the nodes.
 
 
@@ -385,7 +394,7 @@ class Cluster:
         try:
             wait_until(lambda: self.status(node)["under_replicated"] == 0, seconds, "all copies are made")
         except AssertionError as late:
-            raise AssertionError(f"{late}\n{self.logs()}") from None
+            raise type(late)(f"{late}\n{self.logs()}") from None
 
     def leader(self, seconds=30):
         """Returns the leader's number."""
@@ -428,7 +437,7 @@ class Cluster:
         try:
             wait_until(lambda: len(self.states()) == 1, seconds, "all nodes have one state")
         except AssertionError as late:
-            raise AssertionError(f"{late}: {self.states()}") from None
+            raise type(late)(f"{late}: {self.states()}") from None
 
     def state_hashes(self, seconds=30):
         """Returns the state hashes of all nodes, as soon as they are at one index."""
