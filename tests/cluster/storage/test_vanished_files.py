@@ -205,9 +205,10 @@ def test_a_node_that_cannot_replace_its_log_stores_nothing_until_it_can(fresh_cl
     (directory / "log/vote").unlink()
     (directory / "log/vote").mkdir()  # No file can take this name.
     caisson.wait_until(lambda: "lost_files" in problems(cluster), 10, "the loss is reported")
-    stored = cluster.status(3)["node"]["applied_index"]
+    # The node may still apply entries that it stored before the loss.
+    before = cluster.status(cluster.leader())["node"]["last_index"]
     cluster.push_image(1, "app", "after", "after")
-    assert cluster.status(3)["node"]["applied_index"] == stored
+    assert cluster.status(3)["node"]["applied_index"] <= before
 
     (directory / "log/vote").rmdir()
     wait_well(cluster)

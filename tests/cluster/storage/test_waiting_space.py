@@ -45,8 +45,8 @@ def push(cluster, repository, tag):
     return layer, caisson.digest_of(index)
 
 
-def start(fresh_cluster, nodes=1):
-    cluster = fresh_cluster(nodes=nodes)
+def start(fresh_cluster, nodes=1, **more):
+    cluster = fresh_cluster(nodes=nodes, **more)
     caisson.wait_until(lambda: cluster.is_whole() and cluster.status()["level"] >= 10, 30, "feature level 10")
     return cluster
 
@@ -138,6 +138,12 @@ def delete(cluster, repository, digest):
     caisson.expect(cluster.call(1, f"/v2/{repository}/manifests/{digest}", "DELETE"), 202)
 
 
+def entries_of_requests(cluster, node):
+    """Returns the log entries that clients caused, from the node's debug log. The index cannot show that a request
+    wrote nothing, because nodes write on their own: for example, each reports its certificates soon after its start."""
+    return re.findall(r'"request":"\w+","msg":"(entry \d+: \S+)', cluster.log(node))
+
+
 def push_like_docker(cluster, repository, nodes):
     """Sends HEAD after each upload, to each of the nodes, and the manifest to the last. Returns the image."""
     image = cluster.image(repository, SIZE)
@@ -150,13 +156,13 @@ def push_like_docker(cluster, repository, nodes):
 
 def test_a_release_spares_the_layers_that_a_running_push_reuses(fresh_cluster):
     """An image keeps the layers while the push finds, uploads or mounts them, so they get no grace period then."""
-    cluster = start(fresh_cluster, nodes=3)
+    cluster = start(fresh_cluster, nodes=3, extra="log_level: debug\n")
     images = {name: push_like_docker(cluster, name, (1, 2, 3)) for name in ("found", "sent", "mounted", "finished")}
-    cluster.wait_copies()  # Each further copy is an entry of the log.
     cluster.wait_same_state()
-    index = cluster.status(2)["node"]["applied_index"]
+    before = entries_of_requests(cluster, 2)
     find(cluster, 2, "found", *images["found"][:2])
-    assert cluster.status(2)["node"]["applied_index"] == index
+    cluster.call(2, "/v2/found/tags/list")  # It waits for whatever the log has accepted.
+    assert entries_of_requests(cluster, 2) == before != []
     upload(cluster, "sent", "sent")
     upload(cluster, "source", "mounted")
     for part in images["mounted"][:2]:
