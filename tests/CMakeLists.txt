@@ -11,6 +11,7 @@ list(APPEND threaded cli_place node_dial node_operator_file promotion_policy_cac
 list(APPEND threaded store_record_size base_log_writer raft_health raft_members node_access_log cli_backup_store node_lockout_guard node_http_record node_page node_peers_renewal
     node_remote_blobs node_remote_names node_restore node_upload_limits node_upload_restart node_virtual_names raft_busy raft_bootstrap store_left store_remote_settings)
 list(APPEND threaded node_upstream node_upstream_content node_upstream_habits node_upstream_repositories)
+list(APPEND threaded node_confirmation node_copies node_flusher node_relay)
 
 add_library(no_threads OBJECT lib/no_threads.c)
 target_link_libraries(no_threads PRIVATE caisson_flags caisson_warnings)
@@ -48,6 +49,7 @@ set(blob_cluster_users node_blob_faults node_blobs node_lockout_guard node_peers
     node_scrub node_sender node_upload_limits node_upload_restart node_uploads)
 set(fake_resolver_users base_resolver node_dial raft_names)
 set(fake_upstream_users node_remote_blobs node_remotes)
+set(scripted_node_users node_confirmation node_copies node_flusher node_relay)
 set(traced_calls_users store_place store_upload)
 foreach(fake ${fakes})
     add_test_library(${fake} lib/${fake}.c)
@@ -110,6 +112,10 @@ endfunction()
 add_test_files(unit */*.c)
 # It also tests how commands choose among the addresses of a name.
 target_link_libraries(unit_node_dial PRIVATE caisson_cli)
+# It reads the list of the gates' settings from node/api/forms.
+if(TARGET unit_promotion_two_of_each)
+    target_link_libraries(unit_promotion_two_of_each PRIVATE caisson_node)
+endif()
 add_test_files(sim *.c)
 # The longest begin first.
 set(longest unit/raft_power unit/store_snapshot)
