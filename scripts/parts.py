@@ -126,6 +126,7 @@ SOURCE_CHECKS = [
     Check("house rules", "scripts/check-style"),
     Check("includes go one way", "scripts/check-layers"),
     Check("the scripts of the page", "scripts/check-page"),
+    Check("only a release is marked as one", "scripts/check-release-mark"),
     Check("the seeded bugs still apply", "scripts/seeded-bugs --dry-run"),
 ]
 CONFIGURE = Check("configure the release build", "cmake --preset release")

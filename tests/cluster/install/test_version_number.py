@@ -1,6 +1,7 @@
 """CMakeLists.txt sets the version. The files that cannot read it from there repeat it, and no release reuses one."""
 import os
 import re
+import shutil
 import subprocess
 import sys
 
@@ -42,3 +43,38 @@ def test_a_release_needs_a_new_version(tmp_path, version, words):
                           capture_output=True, text=True, timeout=60, check=False)
     assert done.returncode == 1 and words in done.stderr, done
     assert list(tmp_path.iterdir()) == [program]
+
+
+@pytest.mark.parametrize("commits, code", [
+    ([], 0),
+    ([("0.1.0", 1, "docs/page.md")], 0),
+    ([("0.1.0", 1, "node/a.c")], 1),
+    ([("0.1.0", 1, "scripts/packaging/unit")], 1),
+    ([("0.2.0", 1, "node/a.c")], 1),
+    ([("0.2.0", 0, "node/a.c")], 0),
+    ([("0.2.0", 0, "node/a.c"), ("0.2.0", 1, "node/b.c")], 0),
+    ([("0.1.0", 0, "node/a.c"), ("0.1.0", 1, "node/b.c")], 1),
+], ids=["release", "manual", "code", "package", "only the version", "development", "next release", "version reused"])
+def test_a_change_after_a_release_is_not_marked_as_that_release(tmp_path, commits, code):
+    def git(*words):
+        return subprocess.run(["git", "-c", "user.name=test", "-c", "user.email=test@example.com", *words],
+                              cwd=tmp_path, capture_output=True, text=True, timeout=60, check=True).stdout.strip()
+
+    def write(name, text):
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(text)
+
+    def commit(version, is_release, changed):
+        write("CMakeLists.txt", f"project(caisson VERSION {version})\nset(CAISSON_IS_RELEASE {is_release})\n")
+        write(changed, "new")
+        git("add", ".")
+        git("commit", "-m", changed)
+
+    git("init")
+    commit("0.1.0", 1, "scripts/README.md")
+    write("tests/released/build-old", f"newest) commit={git('rev-parse', 'HEAD')} ;;\n")
+    for one in commits:
+        commit(*one)
+    check = shutil.copy(caisson.ROOT / "scripts" / "check-release-mark", tmp_path / "scripts")
+    done = subprocess.run([check], capture_output=True, text=True, timeout=60, check=False)
+    assert (done.returncode, done.stderr) == (code, ""), done
