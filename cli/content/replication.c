@@ -21,7 +21,8 @@ static struct {
 
 /* --- showing ---------------------------------------------------------------------------------- */
 
-/* The whole answer is the cluster's own setting: its "repositories" are no text. */
+/* The row of the cluster's default is the top level of the answer. There, "repositories" is the
+ * list of the other rows and not a pattern, so its cell shows the text for a blank. */
 static const struct cli_column columns[] = {
     {"REPOSITORIES", "repositories", .blank = "(all others)"},
     {"COPIES", "copies", cli_cell_number},

@@ -26,8 +26,9 @@
 #include "store/catalog/sites.h"
 #include "store/catalog/table.h"
 
-/* TABLE_BLOBS: digest -> [size, generation, created_ms, slot, traits, [holder, ...], [proven_ms,
- * ...], [member, released_ms, ...]], holders ascending; then the object, if there is one. */
+/* TABLE_BLOBS: digest -> [size, generation, created_ms, slot, traits, [holder, ...],
+ * [proven_ms, ...], [member, released_ms, ...]], holders ascending; then the object, if there
+ * is one. */
 static void blob_record_unpack(struct bytes value, struct blob_record *out)
 {
     struct unpacker in;

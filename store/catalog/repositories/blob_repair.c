@@ -1,4 +1,5 @@
-/* blob.repair: [digest, [holder, ...], as of] blob.forget: [digest] */
+/* blob.repair: [digest, [holder, ...], as of]
+ * blob.forget: [digest] */
 
 #include "store/catalog/repositories/blob_repair.h"
 
