@@ -1,5 +1,5 @@
-"""The question `headlines` of scripts/bench: the figures of the README. The rounds of one run share their servers, and
-the machine's speed at that time. So each figure is the median of separate runs."""
+"""The question `headlines` of scripts/bench: the README's comparisons of speed. The rounds of one run share their
+servers, and the machine's speed at that time. So each figure is the median of separate runs."""
 import contextlib
 import statistics
 
@@ -9,8 +9,7 @@ import report
 RUNS = 3
 # For each question, the name of its row, and the number of rows with that name.
 ROWS = {"release": ("a release of 20 services", 1), "rollout": ("1,000 machines pull an image at once", 1),
-        "failover": ("the next write after the leader is killed", 1), "crane": ("push of 100 MB in five layers", 2),
-        "memory": ("memory of an idle node", 1)}
+        "crane": ("push of 100 MB in five layers", 2)}
 
 
 class Enough(Exception):

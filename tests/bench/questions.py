@@ -196,7 +196,7 @@ def ask_memory(options, answer, enter):
         for servers in reversed(list(zip(*pairs))):
             list(pool.map(lambda server: beside.push_all(server, blobs), servers))
     time.sleep(8)
-    for work, rounds in (("memory of an idle node", new), ("the same after 900 blobs of 60 kB", map(resident, pairs))):
+    for work, rounds in (("memory of an idle node", new), ("memory after 900 blobs of 60 kB", map(resident, pairs))):
         ours, theirs = zip(*rounds)
         answer.memory(work, ours, peer.name, theirs, against.IDLE_MIB)
 

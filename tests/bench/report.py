@@ -18,7 +18,9 @@ DETAILS = ["aim", "CPU ratio", "limits"]  # Printed with each row, but written o
 TARGETS = ["question", "benchmark", "compared with", *DETAILS]
 OLDER = "tables from earlier runs"
 NOT_MEASURED = "not measured"
-HEADLINES = "headlines"  # The README repeats this question's table.
+HEADLINES = "headlines"  # The README repeats this question's table, and then these rows of other tables.
+README_ROWS = ("the next write after the leader is killed", "the next write after the leader is paused",
+               "memory after 900 blobs of 60 kB")
 RATE = "a second"
 ALL_CORES = "all cores busy"  # This limit rises when the nodes need less CPU time, so it lowers no aim.
 SHARE_OF_LIMIT = 0.9  # Replaces an aim that lies above a limit.
@@ -190,8 +192,9 @@ class Report:
                                             sorted(targets, key=lambda row: order.index(row["question"])))
         files[PAGE] = replace_table(files[PAGE], RUN_MARK, ["this run", "value"], self._facts(answers))
         public = [row for name in order if name != HEADLINES for row in read_table(files[PAGE], mark_of(name))]
-        files["README.md"] = replace_table(files["README.md"], "\n## Figures\n", COMPARED,
-                                           read_table(files[PAGE], mark_of(HEADLINES)))
+        figures = read_table(files[PAGE], mark_of(HEADLINES))
+        figures += [row for row in public if row["benchmark"] in README_ROWS]
+        files["README.md"] = replace_table(files["README.md"], "\n## Figures\n", COMPARED, figures)
         files["docs/reference/benchmarks-ratios.svg"] = ratios_plot(public)
         if "many-tags" in answers and "many-nodes" in answers:
             files["docs/reference/benchmarks-growth.svg"] = plots.growth([

@@ -42,6 +42,7 @@ class Rollout:
         self.blobs, self.manifest = distribution.image_of([docker_push.fresh(size) for size in LAYERS])
         self.scale = 0.01 if options.quick else 1
         self.failures = collections.defaultdict(collections.Counter)  # By server, then by case and error.
+        self.pulls = collections.Counter()  # By server.
 
     def call(self, server, method, path, body=None, address=None):
         headers = {"Authorization": "Basic " + base64.b64encode(":".join(server.login).encode()).decode(),
@@ -93,7 +94,11 @@ class Rollout:
             result = json.load(client.stdout)
         server.settle()
         self.failures[server.name].update({f"{case}: {error}": count for error, count in result["failures"].items()})
+        self.pulls[server.name] += round(machines * self.scale)
         return result["seconds"]
+
+    def failed(self, server):
+        return f"{self.failures[server.name].total():,} of {self.pulls[server.name]:,}"
 
 
 def hosts_of(server):
@@ -115,6 +120,7 @@ def rows_of_three_nodes(options, answer, rollout, cluster, server):
                                           for one in (server, zot)})
     assert not rollout.failures[server.name], rollout.failures  # A failed pull may be a quick one.
     answer.compared(f"{MACHINES:,} machines pull an image at once", found, server.name, zot.name, 2)
+    answer.alone("failed pulls in that comparison", rollout.failed(server), peer=zot.name, theirs=rollout.failed(zot))
     before = term()
     rollout.pull("within a minute", server, 5000, 60)
     elections, peak = term() - before, max(map(caisson.peak_memory, server.pids)) >> 20
