@@ -11,6 +11,7 @@ list(APPEND threaded cli_place node_dial node_operator_file promotion_policy_cac
 list(APPEND threaded store_record_size base_log_writer raft_health raft_members node_access_log cli_backup_store node_lockout_guard node_http_record node_page node_peers_renewal
     node_remote_blobs node_remote_names node_restore node_upload_limits node_upload_restart node_virtual_names raft_busy raft_bootstrap store_left store_remote_settings)
 list(APPEND threaded node_upstream node_upstream_content node_upstream_habits node_upstream_repositories)
+list(APPEND threaded node_login_checks)
 list(APPEND threaded node_confirmation node_copies node_flusher node_relay)
 
 add_library(no_threads OBJECT lib/no_threads.c)
