@@ -14,7 +14,7 @@ static void x509_extend(X509 *certificate, X509 *issuer, const char *name, const
 
 static void x509_extend_all(X509 *certificate, X509 *issuer, const struct x509_spec *spec)
 {
-    char login[300];
+    char login[600];
     const char *usage = spec->is_ca ? "critical,keyCertSign,cRLSign" : "critical,digitalSignature";
     const char *extended = spec->is_ca ? "" : "codeSigning";
 
@@ -34,6 +34,14 @@ static void x509_extend_all(X509 *certificate, X509 *issuer, const struct x509_s
     if (spec->login != NULL) {
         snprintf(login, sizeof login, "ASN1:UTF8String:%s", spec->login);
         x509_extend(certificate, issuer, "1.3.6.1.4.1.57264.1.8", login);
+    }
+    if (spec->old_login != NULL) {
+        char *hex =
+            OPENSSL_buf2hexstr((const uint8_t *)spec->old_login, (long)strlen(spec->old_login));
+
+        snprintf(login, sizeof login, "DER:%s", hex);
+        x509_extend(certificate, issuer, "1.3.6.1.4.1.57264.1.1", login);
+        OPENSSL_free(hex);
     }
 }
 
@@ -56,6 +64,10 @@ struct x509_pair x509_make(const struct x509_spec *spec, const struct x509_pair 
         X509_NAME_add_entry_by_txt(name, "O", MBSTRING_UTF8, (const uint8_t *)"Acme", -1, -1, 0);
         X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_UTF8, (const uint8_t *)spec->name, -1, -1,
                                    0);
+    }
+    if (spec->second_name != NULL) {
+        X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_UTF8, (const uint8_t *)spec->second_name,
+                                   -1, -1, 0);
     }
     X509_set_issuer_name(made.certificate, X509_get_subject_name(by->certificate));
     CHECK(X509_time_adj_ex(X509_getm_notBefore(made.certificate), from, 0, &now) != NULL);

@@ -11,8 +11,10 @@
 
 struct x509_spec {
     const char *name;             /* CN, next to O=Acme. */
+    const char *second_name;      /* Another CN after it. */
     const char *san;              /* As in openssl.cnf: "email:ci@acme.example". */
     const char *login;            /* The OIDC issuer. */
+    const char *old_login;        /* The same in Fulcio's older extension. */
     const char *usage, *extended; /* NULL: those of a signer; "": none. */
     int from_days, to_days;       /* From NOW_MS; both 0: -10 and 10. */
     bool is_ca;

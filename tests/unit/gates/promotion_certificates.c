@@ -273,6 +273,225 @@ CERTIFIED(of_an_expired_identity,
                       "\", \"notAfter\": \"2026-01-01T00:00:00Z\"}",
           .code = "IDENTITY_EXPIRED")
 
+CERTIFIED(without_key_usage_is_refused, .signer = {.usage = ""}, .code = "CERTIFICATE_USAGE")
+CERTIFIED(of_a_login_in_the_older_extension, .signer = {.old_login = LOGIN},
+          .identity = BY_LOGIN(LOGIN, MAIL))
+CERTIFIED(of_an_older_login_that_nobody_expects, .signer = {.old_login = LOGIN},
+          .code = "IDENTITY_UNTRUSTED")
+CERTIFIED(of_a_login_with_a_control_character, .signer = {.old_login = LOGIN "\x1f"},
+          .code = "CERTIFICATE_INVALID")
+CERTIFIED(of_a_login_that_is_not_ascii, .signer = {.old_login = LOGIN "\x7f"},
+          .code = "CERTIFICATE_INVALID")
+
+#define LETTERS_51  "abcdefghijklmnopqrstuvwxyzabcdefghijklmnopqrstuvwxy"
+#define LETTERS_255 LETTERS_51 LETTERS_51 LETTERS_51 LETTERS_51 LETTERS_51
+
+CERTIFIED(of_the_longest_login, .signer = {.login = LETTERS_255},
+          .identity = BY_LOGIN(LETTERS_255, MAIL))
+CERTIFIED(of_a_longer_login, .signer = {.login = LETTERS_255 "z"},
+          .identity = BY_LOGIN(LETTERS_255, MAIL), .code = "CERTIFICATE_INVALID")
+CERTIFIED(with_a_second_name_after_its_own, .signer = {.san = "email:" MAIL ",URI:" FLOW},
+          .code = "IDENTITY_UNTRUSTED")
+CERTIFIED(with_a_host_name_beside_its_own, .signer = {.san = "DNS:acme.example,email:" MAIL})
+CERTIFIED(by_a_part_that_it_has_twice, .signer = {.second_name = "eve"},
+          .identity = BY_NAME("\"CN\": \"ci\""), .code = "IDENTITY_UNTRUSTED")
+CERTIFIED(of_another_organisation, .identity = BY_NAME("\"O\": \"Other\", \"CN\": \"ci\""),
+          .code = "IDENTITY_UNTRUSTED")
+
+/* Empty the fixture, for another case in the same test. */
+static void start_again(struct scene *scene)
+{
+    json_array_clear(scene->fixture.layers);
+    evidence_facts_release(&scene->fixture.facts);
+}
+
+/* The signer's certificate ends in ten days, and the revocation list in five. */
+static void test_certificate__counts_until_the_first_of_all_ends(void **state)
+{
+#define UNTIL(time) "{\"root\": \"acme\", \"subject\": \"" MAIL "\", \"notAfter\": \"" time "\"}"
+    static const struct {
+        const char *name;
+        struct certified how;
+        uint64_t days;
+    } rows[] = {
+        {"the identity", {.identity = UNTIL("2027-01-17T08:00:00Z")}, 2},
+        {"the certificate", {.identity = UNTIL("2028-01-01T00:00:00Z")}, 10},
+        {"the list", {.identity = UNTIL("2028-01-01T00:00:00Z"), .crl = CRL_CLEAN}, 5},
+        {"the list, with a timestamp", {.crl = CRL_CLEAN, .stamp = STAMP_GOOD}, 5},
+    };
+    struct scene *scene = *state;
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        start_again(scene);
+        certified(state, &rows[i].how);
+        if (scene->fixture.facts.facts[0].valid_until_ms != NOW_MS + rows[i].days * 86400000) {
+            fail_msg("%s ends first, but the fact does not end with it", rows[i].name);
+        }
+    }
+}
+
+static void test_certificate__tells_of_a_timestamp_that_proved_nothing(void **state)
+{
+    struct scene *scene = *state;
+
+    certified(state, &(struct certified){.stamp = STAMP_GOOD});
+    assert_false(scene->fixture.facts.facts[0].has_unverified_extras);
+    start_again(scene);
+    certified(state, &(struct certified){.stamp = STAMP_BY_A_STRANGER});
+    assert_true(scene->fixture.facts.facts[0].has_unverified_extras);
+}
+
+static json_t *root_of(const struct x509_pair *ca)
+{
+    json_t *root = json_object();
+
+    set_text(root, "pem", x509_pem(&ca, 1));
+    return root;
+}
+
+/* Both CAs have the same names, and the identity belongs to the root "acme". */
+static void test_certificate__counts_only_under_the_root_of_its_identity(void **state)
+{
+    static const struct certified rows[] = {{.code = NULL},
+                                            {.is_forged = true, .code = "IDENTITY_UNTRUSTED"}};
+    const struct x509_spec spec = {.name = "ci", .san = "email:" MAIL};
+    struct scene *scene = *state;
+
+    for (size_t i = 0; i < 4; i++) {
+        const struct certified *how = &rows[i / 2];
+        struct x509_pair signer =
+            x509_make(&spec, how->is_forged ? &scene->strange_middle : &scene->middle);
+        json_t *own = root_of(&scene->root), *other = root_of(&scene->strange_root);
+
+        start_again(scene);
+        make_trust(scene, &signer, how);
+        json_object_set_new(scene->fixture.document, "roots",
+                            i % 2 == 0 ? json_pack("{s:o,s:o}", "acme", own, "other", other)
+                                       : json_pack("{s:o,s:o}", "other", other, "acme", own));
+        sign(scene, &signer, how);
+        x509_release(&signer);
+        assert_int_equal(fixture_verify(&scene->fixture), OK);
+        assert_answer(&scene->fixture.facts, how->code);
+    }
+}
+
+/* The entry names another hash, so only the certificate verifies the signature. */
+static void test_certificate__does_not_bring_back_any_revoked_key(void **state)
+{
+    const struct x509_spec spec = {.name = "ci", .san = "email:" MAIL};
+    const struct certified how = {.code = NULL};
+    struct scene *scene = *state;
+    struct x509_pair signer = x509_make(&spec, &scene->middle);
+    EVP_PKEY *keys[] = {signer.key, scene->tsa.key, signer.key};
+
+    sign(scene, &signer, &how);
+    for (size_t i = 0; i < 4; i++) {
+        size_t first = i % 2;
+        bool is_stolen = i < 2;
+
+        make_trust(scene, &signer, &how);
+        json_object_set_new(scene->fixture.document, "keys", json_object());
+        for (size_t k = first; k < first + 2; k++) {
+            bool is_own = keys[k] == signer.key;
+            json_t *entry = fixture_trust(&scene->fixture, is_own ? "own" : "other", keys[k]);
+
+            json_object_set_new(entry, "hash", json_string("sha512"));
+            json_object_set_new(entry, "revoked", json_boolean(is_own == is_stolen));
+        }
+        evidence_facts_release(&scene->fixture.facts);
+        assert_int_equal(fixture_verify(&scene->fixture), OK);
+        assert_answer(&scene->fixture.facts, is_stolen ? "KEY_REVOKED" : NULL);
+    }
+    x509_release(&signer);
+}
+
+static void test_certificate__needs_a_ca_that_may_vouch_for_code(void **state)
+{
+    static const char *const rows[][2] = {
+        {"codeSigning", NULL}, {"anyExtendedKeyUsage", NULL}, {"serverAuth", "CERTIFICATE_USAGE"}};
+    struct scene *scene = *state;
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        const struct x509_spec ca = {.name = "middle", .is_ca = true, .extended = rows[i][0]};
+
+        x509_release(&scene->middle);
+        scene->middle = x509_make(&ca, &scene->root);
+        start_again(scene);
+        certified(state, &(struct certified){.code = rows[i][1]});
+    }
+}
+
+/* Append a revocation list that was issued so many days ago. */
+static void append_crl(struct buffer *out, const struct x509_pair *issuer,
+                       const struct x509_pair *revoked, int age_days)
+{
+    char *pem = x509_crl(issuer, revoked, 30), *data;
+    BIO *input = BIO_new_mem_buf(pem, -1), *output = BIO_new(BIO_s_mem());
+    X509_CRL *crl = PEM_read_bio_X509_CRL(input, NULL, NULL, NULL);
+    ASN1_TIME *issued = ASN1_TIME_set(NULL, (time_t)(NOW_MS / 1000) - 86400L * age_days);
+    long size;
+
+    assert_int_equal(X509_CRL_set1_lastUpdate(crl, issued), 1);
+    assert_true(X509_CRL_sign(crl, issuer->key, EVP_sha256()) > 0);
+    assert_int_equal(PEM_write_bio_X509_CRL(output, crl), 1);
+    size = BIO_get_mem_data(output, &data);
+    buffer_append(out, bytes_of(data, (size_t)size));
+    ASN1_TIME_free(issued);
+    X509_CRL_free(crl);
+    BIO_free(input);
+    BIO_free(output);
+    free(pem);
+}
+
+/* One list revokes the signer and is two days old. The other is clean, and comes first or last. */
+static void test_certificate__the_newest_list_that_its_ca_signed_decides(void **state)
+{
+    static const struct {
+        int clean_age_days;
+        bool is_forged;
+        const char *code;
+    } rows[] = {
+        {1, false, NULL}, {3, false, "CERTIFICATE_REVOKED"}, {1, true, "CERTIFICATE_REVOKED"}};
+    const struct certified how = {.code = NULL};
+    struct scene *scene = *state;
+    struct x509_pair signer =
+        x509_make(&(struct x509_spec){.name = "ci", .san = "email:" MAIL}, &scene->middle);
+
+    make_trust(scene, &signer, &how);
+    sign(scene, &signer, &how);
+    for (size_t i = 0; i < 2 * (sizeof rows / sizeof rows[0]); i++) {
+        const struct x509_pair *by = rows[i / 2].is_forged ? &scene->strange_middle
+                                                           : &scene->middle;
+        struct buffer crls;
+
+        buffer_init(&crls, 65536);
+        append_crl(&crls, &scene->root, NULL, 2);
+        for (size_t k = 0; k < 2; k++) {
+            if (k == i % 2) {
+                append_crl(&crls, by, NULL, rows[i / 2].clean_age_days);
+            } else {
+                append_crl(&crls, &scene->middle, &signer, 2);
+            }
+        }
+        json_object_set_new(
+            json_object_get(json_object_get(scene->fixture.document, "roots"), "acme"), "crls",
+            json_string(buffer_string(&crls)));
+        buffer_release(&crls);
+        evidence_facts_release(&scene->fixture.facts);
+        assert_int_equal(fixture_verify(&scene->fixture), OK);
+        assert_answer(&scene->fixture.facts, rows[i / 2].code);
+    }
+    x509_release(&signer);
+}
+
+static void test_certificate__a_refusal_names_the_one_that_was_revoked(void **state)
+{
+    struct scene *scene = *state;
+
+    certified(state, &(struct certified){.crl = CRL_MIDDLE_REVOKED, .code = "CERTIFICATE_REVOKED"});
+    assert_non_null(strstr(scene->fixture.facts.refused[0].refusal.why.text, "CN=middle"));
+}
+
 static void test_certificate__says_who_and_until_when(void **state)
 {
     struct scene *scene = *state;
@@ -485,6 +704,27 @@ static void test_trust__roots_are_cas_and_distinct(void **state)
     x509_release(&alone);
 }
 
+static void test_trust__no_two_of_three_roots_are_one_ca(void **state)
+{
+    struct scene *scene = *state;
+    const struct x509_pair *cas[] = {&scene->root, &scene->strange_root};
+
+    make_trust(scene, &scene->tsa, &(struct certified){.code = NULL});
+    for (size_t i = 0; i < 2; i++) {
+        json_t *roots = json_object_get(scene->fixture.document, "roots");
+        struct reason why;
+        struct trust *trust;
+
+        json_object_set_new(roots, "second", root_of(&scene->strange_root));
+        assert_int_equal(trust_open(scene->fixture.document, 1, &trust, &why), OK);
+        trust_free(trust);
+        json_object_set_new(roots, "third", root_of(cas[i]));
+        assert_int_equal(trust_open(scene->fixture.document, 1, &trust, &why), ERROR_INVALID);
+        assert_non_null(strstr(why.text, i == 0 ? "acme" : "second"));
+        json_object_del(roots, "third");
+    }
+}
+
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -531,6 +771,25 @@ int main(void)
         T(test_attestation__with_a_certificate_and_a_timestamp),
         T(test_trust__bad_documents_are_refused),
         T(test_trust__roots_are_cas_and_distinct),
+        T(test_certificate__counts_until_the_first_of_all_ends),
+        T(test_certificate__tells_of_a_timestamp_that_proved_nothing),
+        T(test_certificate__counts_only_under_the_root_of_its_identity),
+        T(test_certificate__does_not_bring_back_any_revoked_key),
+        T(test_certificate__needs_a_ca_that_may_vouch_for_code),
+        T(test_certificate__a_refusal_names_the_one_that_was_revoked),
+        T(test_trust__no_two_of_three_roots_are_one_ca),
+        T(test_certificate__without_key_usage_is_refused),
+        T(test_certificate__of_a_login_in_the_older_extension),
+        T(test_certificate__of_an_older_login_that_nobody_expects),
+        T(test_certificate__of_a_login_with_a_control_character),
+        T(test_certificate__of_a_login_that_is_not_ascii),
+        T(test_certificate__of_the_longest_login),
+        T(test_certificate__of_a_longer_login),
+        T(test_certificate__with_a_second_name_after_its_own),
+        T(test_certificate__with_a_host_name_beside_its_own),
+        T(test_certificate__by_a_part_that_it_has_twice),
+        T(test_certificate__of_another_organisation),
+        T(test_certificate__the_newest_list_that_its_ca_signed_decides),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

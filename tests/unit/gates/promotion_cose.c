@@ -21,6 +21,16 @@ enum fault {
     ENDED,
     UNTAGGED,
     AND_MORE,
+    OTHER_TAG,
+    FIVE_PARTS,
+    LABEL_TOO_HIGH,
+    ENDS_AT_ZERO,
+    ENDS_TOO_LATE,
+    CERTIFICATE_AS_TEXT,
+    SIX_CERTIFICATES,
+    /* These are valid, too. */
+    FIVE_CERTIFICATES,
+    CERTIFICATE_WITHOUT_A_LIST,
 };
 
 struct scene {
@@ -72,13 +82,25 @@ static void put_text(struct buffer *out, const char *text)
     put(out, CBOR_TEXT, bytes_of_string(text));
 }
 
-static void put_headers(struct buffer *out, enum fault fault)
+static uint64_t end_of(enum fault fault)
 {
-    bool is_longer = fault == LABEL_TWICE || fault == NAME_TWICE;
+    return fault == ENDS_AT_ZERO    ? 0
+           : fault == ENDS_TOO_LATE ? UINT32_MAX * 1000ULL + 1
+                                    : NOW_MS / 1000 + (fault == ENDED ? 0 : 60);
+}
+
+static bool has_p384(const struct scene *scene)
+{
+    return EVP_PKEY_get_bits(scene->signer.key) == 384;
+}
+
+static void put_headers(const struct scene *scene, struct buffer *out, enum fault fault)
+{
+    bool is_longer = fault == LABEL_TWICE || fault == LABEL_TOO_HIGH || fault == NAME_TWICE;
 
     cbor_append_head(out, CBOR_MAP, 5 + is_longer);
     cbor_append_head(out, CBOR_NUMBER, 1);
-    cbor_append_head(out, CBOR_NEGATIVE, fault == OTHER_ALGORITHM ? 36 : 6);
+    cbor_append_head(out, CBOR_NEGATIVE, fault == OTHER_ALGORITHM ? 36 : has_p384(scene) ? 34 : 6);
     cbor_append_head(out, CBOR_NUMBER, 2);
     cbor_append_head(out, CBOR_ARRAY, 1 + (fault == UNKNOWN_CRITICAL || fault == MISSING_CRITICAL));
     put_text(out, PREFIX "signingScheme");
@@ -92,9 +114,9 @@ static void put_headers(struct buffer *out, enum fault fault)
     put_text(out, "notary.x509");
     put_text(out, PREFIX "expiry");
     cbor_append_head(out, CBOR_TAG, 1);
-    cbor_append_head(out, CBOR_NUMBER, NOW_MS / 1000 + (fault == ENDED ? 0 : 60));
-    if (fault == LABEL_TWICE) {
-        cbor_append_head(out, CBOR_NUMBER, 1);
+    cbor_append_head(out, CBOR_NUMBER, end_of(fault));
+    if (fault == LABEL_TWICE || fault == LABEL_TOO_HIGH) {
+        cbor_append_head(out, CBOR_NUMBER, fault == LABEL_TWICE ? 1 : 64);
         cbor_append_head(out, CBOR_NEGATIVE, 6);
     } else if (fault == NAME_TWICE) {
         put_text(out, PREFIX "signingScheme");
@@ -105,7 +127,7 @@ static void put_headers(struct buffer *out, enum fault fault)
 static void put_signature(const struct scene *scene, struct buffer *out, struct bytes headers,
                           struct bytes payload)
 {
-    const struct jws_spec spec = {.hash = NULL};
+    const struct jws_spec spec = {.hash = has_p384(scene) ? "SHA384" : NULL};
     struct buffer message;
     uint8_t signature[1024];
 
@@ -119,6 +141,18 @@ static void put_signature(const struct scene *scene, struct buffer *out, struct 
     buffer_release(&message);
 }
 
+static void put_chain(struct buffer *out, enum fault fault, struct bytes certificate)
+{
+    size_t n = fault == SIX_CERTIFICATES ? 6 : fault == FIVE_CERTIFICATES ? 5 : 1;
+
+    if (fault != CERTIFICATE_WITHOUT_A_LIST) {
+        cbor_append_head(out, CBOR_ARRAY, n);
+    }
+    for (size_t i = 0; i < n; i++) {
+        put(out, fault == CERTIFICATE_AS_TEXT ? CBOR_TEXT : CBOR_BYTES, certificate);
+    }
+}
+
 static void make_cose(const struct scene *scene, enum fault fault, struct buffer *out)
 {
     uint8_t *der = NULL;
@@ -127,21 +161,20 @@ static void make_cose(const struct scene *scene, enum fault fault, struct buffer
     char payload[400];
 
     buffer_init(&headers, 4096);
-    put_headers(&headers, fault);
+    put_headers(scene, &headers, fault);
     snprintf(payload, sizeof payload,
              "{\"targetArtifact\":{\"mediaType\":\"" MANIFEST "\",\"digest\":\"%s\",\"size\":%zu}}",
              scene->fixture.subject_text, strlen(subject_manifest));
     if (fault != UNTAGGED) {
-        cbor_append_head(out, CBOR_TAG, 18);
+        cbor_append_head(out, CBOR_TAG, fault == OTHER_TAG ? 17 : 18);
     }
-    cbor_append_head(out, CBOR_ARRAY, 4);
+    cbor_append_head(out, CBOR_ARRAY, fault == FIVE_PARTS ? 5 : 4);
     put(out, CBOR_BYTES, buffer_view(&headers));
     cbor_append_head(out, CBOR_MAP, 2);
     put_text(out, PREFIX "signingAgent");
     put_text(out, "test");
     cbor_append_head(out, CBOR_NUMBER, 33);
-    cbor_append_head(out, CBOR_ARRAY, 1);
-    put(out, CBOR_BYTES, bytes_of(der, (size_t)size));
+    put_chain(out, fault, bytes_of(der, (size_t)size));
     put(out, CBOR_BYTES, bytes_of_string(payload));
     if (fault == CHANGED_PAYLOAD) {
         payload[2] = 'T';
@@ -152,6 +185,29 @@ static void make_cose(const struct scene *scene, enum fault fault, struct buffer
     }
     buffer_release(&headers);
     OPENSSL_free(der);
+}
+
+/* code: that of the refusal; "": the signature is believed. */
+static void expect_answer(struct scene *scene, enum fault fault, const char *code)
+{
+    const struct evidence_facts *facts = &scene->fixture.facts;
+    struct buffer envelope;
+
+    buffer_init(&envelope, 65536);
+    make_cose(scene, fault, &envelope);
+    json_array_clear(scene->fixture.layers);
+    json_array_append_new(scene->fixture.layers, evidence_blob(&scene->fixture, "application/cose",
+                                                               buffer_view(&envelope)));
+    buffer_release(&envelope);
+    evidence_facts_release(&scene->fixture.facts);
+    assert_int_equal(fixture_verify(&scene->fixture), OK);
+    assert_int_equal(facts->n_facts + facts->n_refused, 1);
+    if (strcmp(facts->n_refused > 0 ? facts->refused[0].refusal.code : "", code) != 0) {
+        fail_msg("fault %d does not give \"%s\"", (int)fault, code);
+    }
+    if (facts->n_facts > 0) {
+        assert_int_equal(facts->facts[0].valid_until_ms, NOW_MS + 60000);
+    }
 }
 
 static void test_cose__is_believed_or_refused_for_its_fault(void **state)
@@ -168,29 +224,30 @@ static void test_cose__is_believed_or_refused_for_its_fault(void **state)
                  {ENDED, "SIGNATURE_EXPIRED"},
                  {UNTAGGED, "FORMAT_UNSUPPORTED"},
                  {AND_MORE, "PAYLOAD_INVALID"},
-                 {NONE, NULL}};
-    struct scene *scene = *state;
-    const struct evidence_facts *facts = &scene->fixture.facts;
-    struct buffer envelope;
+                 {OTHER_TAG, "FORMAT_UNSUPPORTED"},
+                 {FIVE_PARTS, "FORMAT_UNSUPPORTED"},
+                 {LABEL_TOO_HIGH, "PAYLOAD_INVALID"},
+                 {ENDS_AT_ZERO, "PAYLOAD_INVALID"},
+                 {ENDS_TOO_LATE, "PAYLOAD_INVALID"},
+                 {CERTIFICATE_AS_TEXT, "PAYLOAD_INVALID"},
+                 {SIX_CERTIFICATES, "PAYLOAD_INVALID"},
+                 {FIVE_CERTIFICATES, ""},
+                 {CERTIFICATE_WITHOUT_A_LIST, ""},
+                 {NONE, ""}};
 
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        buffer_init(&envelope, 65536);
-        make_cose(scene, cases[i].fault, &envelope);
-        json_array_clear(scene->fixture.layers);
-        json_array_append_new(
-            scene->fixture.layers,
-            evidence_blob(&scene->fixture, "application/cose", buffer_view(&envelope)));
-        buffer_release(&envelope);
-        evidence_facts_release(&scene->fixture.facts);
-        assert_int_equal(fixture_verify(&scene->fixture), OK);
-        if (cases[i].code != NULL) {
-            assert_int_equal(facts->n_facts, 0);
-            assert_string_equal(facts->refused[0].refusal.code, cases[i].code);
-        }
+        expect_answer(*state, cases[i].fault, cases[i].code);
     }
-    assert_int_equal(facts->n_refused, 0);
-    assert_int_equal(facts->n_facts, 1);
-    assert_int_equal(facts->facts[0].valid_until_ms, NOW_MS + 60000);
+}
+
+static void test_cose__a_larger_key_has_its_own_algorithm(void **state)
+{
+    struct scene *scene = *state;
+
+    x509_release(&scene->signer);
+    scene->signer = x509_make(&(struct x509_spec){.name = "ci", .curve = "P-384"}, &scene->root);
+    expect_answer(scene, NONE, "");
+    expect_answer(scene, OTHER_ALGORITHM, "SIGNATURE_INVALID");
 }
 
 /* Cut anywhere, it is refused and nothing is read beyond its end (the sanitizers look). */
@@ -283,6 +340,7 @@ int main(void)
         T(test_cose__cut_short_is_refused),
         cmocka_unit_test(test_cbor__numbers_have_one_form),
         cmocka_unit_test(test_cbor__passes_over_anything_but_not_for_ever),
+        T(test_cose__a_larger_key_has_its_own_algorithm),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

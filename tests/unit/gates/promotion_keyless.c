@@ -19,6 +19,7 @@
 struct scene {
     struct evidence_fixture fixture;
     struct x509_pair root, old_ca, new_ca, old_tsa, new_tsa, signer;
+    bool has_old_stamp; /* A timestamp of the retired authority comes first. */
 };
 
 /* The validFor between these days from now; to_days 0: without an end. */
@@ -106,6 +107,17 @@ static int teardown(void **state)
     return 0;
 }
 
+static void add_stamp(struct verification_material *verification, const struct x509_pair *tsa,
+                      struct bytes signature)
+{
+    char *text = x509_stamp(tsa, EVP_sha256(), signature, -350, false);
+
+    assert_int_equal(base64_decode(bytes_of_string(text), BASE64_STANDARD,
+                                   &verification->timestamps[verification->n_timestamps++]),
+                     OK);
+    free(text);
+}
+
 /* Verify a signature that brings its intermediate CA, and a timestamp of 350 days ago unless tsa is
  * NULL. The code is "" if it counts. */
 static struct refusal verify(struct scene *scene, const struct x509_pair *tsa)
@@ -125,12 +137,11 @@ static struct refusal verify(struct scene *scene, const struct x509_pair *tsa)
     assert_int_equal(material_add_pem(&verification, bytes_of_string(pem), &refusal), OK);
     claim.signature = buffer_view(&signature);
     claim.verification = &verification;
+    if (scene->has_old_stamp) {
+        add_stamp(&verification, &scene->old_tsa, claim.signature);
+    }
     if (tsa != NULL) {
-        free(text);
-        text = x509_stamp(tsa, EVP_sha256(), claim.signature, -350, false);
-        assert_int_equal(base64_decode(bytes_of_string(text), BASE64_STANDARD,
-                                       &verification.timestamps[verification.n_timestamps++]),
-                         OK);
+        add_stamp(&verification, tsa, claim.signature);
     }
     assert_int_equal(trust_open(scene->fixture.document, 1, &trust, NULL), OK);
     if (trust_verify(trust, &claim, NOW_MS, &signer, &refusal) == OK) {
@@ -233,6 +244,60 @@ static void test_keyless__faults_of_a_trusted_root_are_named(void **state)
     json_decref(good);
 }
 
+static void test_keyless__a_timestamp_counts_after_one_that_does_not(void **state)
+{
+    struct scene *scene = *state;
+
+    scene->has_old_stamp = true;
+    assert_code(scene, NULL, "CERTIFICATE_EXPIRED");
+    assert_code(scene, &scene->new_tsa, "");
+}
+
+static void test_keyless__each_timestamp_authority_has_its_own_ca(void **state)
+{
+    const struct x509_spec ca_spec = {.name = "b", .is_ca = true, .from_days = -900, .to_days = 9};
+    const struct x509_spec tsa_spec = {
+        .name = "tsa", .extended = "critical,timeStamping", .from_days = -900, .to_days = 9};
+    struct x509_pair ca = x509_make(&ca_spec, NULL), tsa = x509_make(&tsa_spec, &ca);
+    struct scene *scene = *state;
+
+    assert_code(scene, &tsa, "CERTIFICATE_EXPIRED");
+    json_array_append_new(json_object_get(trusted_root(scene), "timestampAuthorities"),
+                          chain_of(&tsa, &ca, valid_for(-500, 0)));
+    assert_code(scene, &tsa, "");
+    x509_release(&tsa);
+    x509_release(&ca);
+}
+
+static void test_keyless__a_list_has_at_most_64_entries(void **state)
+{
+    struct scene *scene = *state;
+    json_t *list = json_object_get(trusted_root(scene), "timestampAuthorities");
+    struct trust *trust;
+
+    while (json_array_size(list) < 64) {
+        json_array_append_new(list, chain_of(&scene->new_tsa, NULL, valid_for(-500, 0)));
+    }
+    assert_int_equal(trust_open(scene->fixture.document, 1, &trust, NULL), OK);
+    trust_free(trust);
+    json_array_append(list, json_array_get(list, 0));
+    assert_int_equal(trust_open(scene->fixture.document, 1, &trust, NULL), ERROR_INVALID);
+}
+
+static void test_keyless__the_chains_of_a_trusted_root_may_follow_another_root(void **state)
+{
+    struct x509_pair ca = x509_make(&(struct x509_spec){.name = "acme", .is_ca = true}, NULL);
+    char *pem = x509_pem(&(const struct x509_pair *){&ca}, 1);
+    struct scene *scene = *state;
+
+    json_object_set_new(scene->fixture.document, "roots",
+                        json_pack("{s:{s:s}, s:{s:O}}", "acme", "pem", pem, "sigstore",
+                                  "trustedRoot", trusted_root(scene)));
+    assert_code(scene, &scene->new_tsa, "");
+    free(pem);
+    x509_release(&ca);
+}
+
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -242,6 +307,10 @@ int main(void)
         T(test_keyless__authorities_count_only_in_their_time),
         T(test_keyless__refusals_name_the_signer_and_the_remedy),
         T(test_keyless__faults_of_a_trusted_root_are_named),
+        T(test_keyless__a_timestamp_counts_after_one_that_does_not),
+        T(test_keyless__each_timestamp_authority_has_its_own_ca),
+        T(test_keyless__a_list_has_at_most_64_entries),
+        T(test_keyless__the_chains_of_a_trusted_root_may_follow_another_root),
     };
 
     return cmocka_run_group_tests_name("promotion/keyless", tests, NULL, NULL);

@@ -28,8 +28,9 @@ struct scene {
     struct evidence_fixture fixture;
     struct x509_pair root, signer, other;
     EVP_PKEY *log, *strange_log;
-    bool is_log_over; /* The trust has the log only for an earlier time. */
-    int index;        /* The entry's index in its log. */
+    bool is_log_over;       /* The trust has the log only for an earlier time. */
+    int index;              /* The entry's index in its log. */
+    bool has_strange_entry; /* An entry of an unknown log comes before it. */
 };
 
 static int setup(void **state)
@@ -198,6 +199,22 @@ static void test_log__entry_of_simple_signing(void **state)
 }
 
 /* As a bundle has it, whose numbers are texts. */
+static json_t *logged(const struct scene *scene, enum entry_fault fault, const char *body)
+{
+    char *signature = promise(scene, fault, body), time[32];
+    json_t *entry;
+
+    snprintf(time, sizeof time, "%d", time_of(fault));
+    entry = json_pack("{s:s*,s:{s:s},s:s,s:s}", "logIndex", scene->index == 0 ? NULL : "17",
+                      "logId", "keyId", "AA==", "integratedTime", time, "canonicalizedBody", body);
+    if (fault != WITHOUT_A_PROMISE) {
+        json_object_set_new(entry, "inclusionPromise",
+                            json_pack("{s:s}", "signedEntryTimestamp", signature));
+    }
+    free(signature);
+    return entry;
+}
+
 static void entry_of_a_bundle(struct scene *scene, enum entry_kind kind)
 {
     char *certificate = x509_base64(&scene->signer);
@@ -205,30 +222,32 @@ static void entry_of_a_bundle(struct scene *scene, enum entry_kind kind)
         statement_for(scene->fixture.subject_text + 7, "https://example.com/v1", "{}");
 
     for (enum entry_fault fault = 0; fault < FAULTS; fault++) {
-        json_t *envelope = make_envelope(statement, &scene->signer.key, 1), *entry;
+        json_t *envelope = make_envelope(statement, &scene->signer.key, 1), *entries = json_array();
         const char *signed_by =
             json_member_string(json_array_get(json_object_get(envelope, "signatures"), 0), "sig");
         char *body = make_body(scene, fault, kind, bytes_of_string(statement), signed_by);
-        char *signature = promise(scene, fault, body), time[32];
 
-        snprintf(time, sizeof time, "%d", time_of(fault));
-        entry = json_pack("{s:s*,s:{s:s},s:s,s:s}", "logIndex", scene->index == 0 ? NULL : "17",
-                          "logId", "keyId", "AA==", "integratedTime", time, "canonicalizedBody",
-                          body);
-        if (fault != WITHOUT_A_PROMISE) {
-            json_object_set_new(entry, "inclusionPromise",
-                                json_pack("{s:s}", "signedEntryTimestamp", signature));
+        if (scene->has_strange_entry) {
+            json_array_append_new(entries, logged(scene, BY_ANOTHER_LOG, body));
         }
+        json_array_append_new(entries, logged(scene, fault, body));
         fixture_layer(&scene->fixture, BUNDLE,
-                      json_pack("{s:s,s:{s:{s:s},s:[o]},s:o}", "mediaType", BUNDLE,
+                      json_pack("{s:s,s:{s:{s:s},s:o},s:o}", "mediaType", BUNDLE,
                                 "verificationMaterial", "certificate", "rawBytes", certificate,
-                                "tlogEntries", entry, "dsseEnvelope", envelope));
+                                "tlogEntries", entries, "dsseEnvelope", envelope));
         free(body);
-        free(signature);
         assert_answer(scene, fault);
     }
     free(certificate);
     free(statement);
+}
+
+static void test_log__an_entry_counts_after_one_of_an_unknown_log(void **state)
+{
+    struct scene *scene = *state;
+
+    scene->has_strange_entry = true;
+    entry_of_a_bundle(scene, ENVELOPE);
 }
 
 static void test_log__entry_of_a_bundle(void **state)
@@ -246,28 +265,38 @@ static void test_log__the_first_entry_of_a_log(void **state)
     entry_of_a_bundle(scene, ENVELOPE);
 }
 
+/* A log of a trusted root. Takes ownership of its time. */
+static json_t *listed_log(EVP_PKEY *log, json_t *time)
+{
+    uint8_t *der = NULL;
+    int size = i2d_PUBKEY(log, &der);
+    char *key = base64_of(bytes_of(der, (size_t)size));
+    json_t *entry = json_pack("{s:{s:s, s:s, s:o}}", "publicKey", "rawBytes", key, "keyDetails",
+                              "PKIX_ECDSA_P256_SHA_256", "validFor", time);
+
+    OPENSSL_free(der);
+    free(key);
+    return entry;
+}
+
+/* Another log is listed first, and stays valid. */
 static void test_log__of_a_trusted_root_counts_in_its_time(void **state)
 {
     struct scene *scene = *state;
-    uint8_t *der = NULL;
-    int size = i2d_PUBKEY(scene->log, &der);
-    char *key = base64_of(bytes_of(der, (size_t)size)), *root = x509_base64(&scene->root);
+    char *root = x509_base64(&scene->root);
     json_t *time = json_pack("{s:s}", "start", "2001-01-01T00:00:00.000Z");
+    json_t *other = listed_log(scene->other.key, json_copy(time));
 
     json_object_del(scene->fixture.document, "logs");
     json_object_set_new(json_object_get(scene->fixture.document, "roots"), "acme",
-                        json_pack("{s:{s:s, s:[{s:{s:[{s:s}]}}], s:[{s:{s:s, s:s, s:o}}]}}",
-                                  "trustedRoot", "mediaType",
-                                  "application/vnd.dev.sigstore.trustedroot.v0.2+json",
+                        json_pack("{s:{s:s, s:[{s:{s:[{s:s}]}}], s:[o,o]}}", "trustedRoot",
+                                  "mediaType", "application/vnd.dev.sigstore.trustedroot.v0.2+json",
                                   "certificateAuthorities", "certChain", "certificates", "rawBytes",
-                                  root, "tlogs", "publicKey", "rawBytes", key, "keyDetails",
-                                  "PKIX_ECDSA_P256_SHA_256", "validFor", time));
+                                  root, "tlogs", other, listed_log(scene->log, time)));
     entry_of_a_bundle(scene, ENVELOPE);
     json_object_set_new(time, "end", json_string("2002-01-01T00:00:00.000Z"));
     scene->is_log_over = true;
     entry_of_a_bundle(scene, ENVELOPE);
-    OPENSSL_free(der);
-    free(key);
     free(root);
 }
 
@@ -280,6 +309,7 @@ int main(void)
         T(test_log__entry_of_a_bundle),
         T(test_log__the_first_entry_of_a_log),
         T(test_log__of_a_trusted_root_counts_in_its_time),
+        T(test_log__an_entry_counts_after_one_of_an_unknown_log),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -60,6 +60,10 @@ static void test_provenance__the_source_is_what_the_build_type_says(void **state
                   "https://git/acme/web", "refs/tags/v1");
     expect_source("{\"invocation\":{\"configSource\":{\"uri\":\"https://git/acme/web.git#main\"}}}",
                   "https://git/acme/web.git", "main");
+    expect_source("{\"buildDefinition\":{\"externalParameters\":{\"sourceToBuild\":{\"repository\":"
+                  "\"https://git/acme/web\"},\"buildConfigSource\":{\"repository\":"
+                  "\"https://git/acme/builds\"}}}}",
+                  "https://git/acme/web", "");
     expect_source(TEKTON("inputs/result"), "https://git/stranger/code.git", "");
 }
 

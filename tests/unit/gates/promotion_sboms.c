@@ -7,6 +7,7 @@
 #include "promotion/evidence/sbom.h"
 #include "promotion/evidence/trust.h"
 #include "tests/lib/evidence_fixture.h"
+#include "tests/lib/quoted_json.h"
 
 /* SBOMs of both formats, the licences in them, and documents that nobody signed. */
 
@@ -117,6 +118,9 @@ static void test_sbom__licenses_are_found_under_all_their_names(void **state)
     expect_license("MPL-1.1+", "MPL-1.1");
     expect_license("Apache License, Version 2.0", "Apache-2.0");
     expect_license("CC-BY-NC-SA-4.0", "*-NC-*");
+    expect_license("GPL2", "GPL-2.0-only");
+    expect_license("GPL_2.0", "GPL-2.0-only");
+    expect_license("GNU GPL 3 or later", "GPL-3.0-or-later");
     expect_license("GPL", "GPL-*");
     expect_license("GPL-3.0-only", "GPL");
 }
@@ -165,6 +169,37 @@ static void test_sbom__package_urls_are_decoded(void **state)
         "\"pkg:deb/debian/libssl1.1@1.1.1n-0+deb11u4\",\"pkg:npm/%40angular/core@12%\",\"pkg:npm/"
         "@vue/cli@5\","
         "\"pkg:npm/%40vue/cli@5\",\"web\"]}");
+}
+
+static void test_sbom__licenses_are_kept_under_their_usual_names_and_no_others(void **state)
+{
+    static const char *const rows[][2] = {
+        {"apache-2.0", "{'Apache-2.0': 'bash', 'Apache-*': 'bash'}"},
+        {"MIT OR Zlib", "{'MIT': 'bash', 'Zlib': 'bash', 'OR': null}"},
+        {"LicenseRef-", "{'LicenseRef-': 'bash', '': null}"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        json_t *licenses = json_object();
+
+        license_add_expression(licenses, rows[i][0], "bash");
+        assert_quoted_members(rows[i][0], licenses, rows[i][1]);
+        json_decref(licenses);
+    }
+}
+
+/* The limit of 255 bytes falls into the last character of the name. */
+static void test_sbom__a_name_that_cannot_be_cut_is_kept_whole(void **state)
+{
+    char text[400], wanted[400];
+
+    (void)state;
+    snprintf(text, sizeof text,
+             "{\"bomFormat\":\"CycloneDX\",\"components\":[{\"name\":\"%0254d\xc3\xa4\"}]}", 0);
+    snprintf(wanted, sizeof wanted,
+             "{\"format\":\"cyclonedx\",\"licenses\":{},\"packages\":[\"%0254d\xc3\xa4\"]}", 0);
+    check_sbom(text, wanted);
 }
 
 static void test_sbom__that_says_nothing_is_refused(void **state)
@@ -349,6 +384,8 @@ int main(void)
         cmocka_unit_test(test_sbom__is_known_by_the_layer_or_the_manifest),
         cmocka_unit_test(test_sbom__of_a_type_that_says_little_is_known_by_its_content),
         cmocka_unit_test(test_statement__that_nobody_signed_is_seen),
+        cmocka_unit_test(test_sbom__licenses_are_kept_under_their_usual_names_and_no_others),
+        cmocka_unit_test(test_sbom__a_name_that_cannot_be_cut_is_kept_whole),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

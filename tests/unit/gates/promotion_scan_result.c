@@ -1,11 +1,14 @@
 /* What scan workers sign is read back as it was, and nothing else is. */
 
 #include "base/json.h"
+#include "base/memory.h"
 #include "promotion/evidence/refusal.h"
 #include "promotion/evidence/report.h"
+#include "promotion/evidence/scan_blobs.h"
 #include "promotion/evidence/scan_gaps.h"
 #include "promotion/evidence/scan_result.h"
 #include "tests/lib/catalog_fixture.h"
+#include "tests/lib/quoted_json.h"
 
 #include <string.h>
 
@@ -233,6 +236,189 @@ static void test_scan_result__every_changed_byte_of_an_envelope_is_refused(void 
     json_decref(statement);
 }
 
+static void test_scan_result__each_member_is_checked(void **state)
+{
+    static const struct {
+        const char *part, *member, *value;
+        enum error error;
+    } rows[] = {
+        {NULL, "predicateType", "'" SCAN_RESULT_TYPE "'", OK},
+        {NULL, "predicateType", "'" SCAN_SAME_TYPE "'", ERROR_INVALID},
+        {"scanner", "version", "''", ERROR_INVALID},
+        {"scanner", "db", "{}", ERROR_INVALID},
+        {"scanner", "uri", "'pkg:github/anchore/grype'", ERROR_INVALID},
+        {"metadata", "scanFinishedOn", "'today'", ERROR_INVALID},
+        {"metadata", "packages", "0", OK},
+        {"metadata", "packages", "-1", ERROR_INVALID},
+        {"metadata", "packageList", "'sha256:0'", ERROR_INVALID},
+        {"metadata", "incomplete", "[{'reason': 'end_of_life'}]", OK},
+        {"metadata", "incomplete", "[{'reason': 'end_of_life'}, {'reason': 'old_worker'}]",
+         ERROR_INVALID},
+        {"metadata", "incomplete", "'end_of_life'", ERROR_INVALID},
+    };
+    const struct scan_run run = run_of("trivy");
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        json_t *statement = statement_of(run, OF_TRIVY(ONE));
+        json_t *predicate = json_object_get(statement, "predicate");
+        struct scan_reduced result;
+        struct reason why;
+
+        json_object_set_new(rows[i].part != NULL ? json_object_get(predicate, rows[i].part)
+                                                 : statement,
+                            rows[i].member, quoted_json(rows[i].value));
+        if (scan_result_read(statement, &run.subject, &result, &why) != rows[i].error) {
+            fail_msg("%s: %s", rows[i].member, rows[i].value);
+        }
+        json_decref(result.details);
+        json_decref(statement);
+    }
+}
+
+static void test_scan_result__the_lists_of_packages_are_optional_and_limited(void **state)
+{
+    char *names = memory_zero(SCAN_INSTALLED_MAX + 2);
+    struct scan_run run = run_of("trivy");
+    struct scan_reduced result;
+
+    (void)state;
+    run.packages = (struct digest){0};
+    assert_int_equal(reduce(run, OF_TRIVY(ONE), &result), OK);
+    assert_int_equal(result.packages.algorithm, 0);
+    assert_true(bytes_equal_string(result.installed, SCAN_INSTALLED_CUT));
+    json_decref(result.details);
+
+    run.installed = memset(names, 'a', SCAN_INSTALLED_MAX);
+    assert_int_equal(reduce(run, OF_TRIVY(ONE), &result), OK);
+    assert_int_equal(result.installed.size, SCAN_INSTALLED_MAX);
+    json_decref(result.details);
+    names[SCAN_INSTALLED_MAX] = 'a';
+    assert_int_equal(reduce(run, OF_TRIVY(ONE), &result), ERROR_INVALID);
+    free(names);
+}
+
+/* Frees the statement. */
+static enum error read_same(json_t *statement, struct scan_unchanged_list *out)
+{
+    struct reason why;
+    enum error error = scan_same_read(statement, out, &why);
+
+    json_decref(statement);
+    return error;
+}
+
+static void test_same__each_image_has_its_own_findings(void **state)
+{
+    struct scan_unchanged images[] = {{digest_of_text("one"), digest_of_text("clean")},
+                                      {digest_of_text("two"), digest_of_text("bad")}};
+    const struct scan_unchanged_list same = {"0.70.0", 1000000, images, 2};
+    struct scan_unchanged_list read;
+
+    (void)state;
+    assert_int_equal(read_same(scan_same_statement(&same), &read), OK);
+    assert_int_equal(read.n_images, 2);
+    for (size_t i = 0; i < 2; i++) {
+        assert_true(digest_equal(&read.images[i].subject, &images[i].subject));
+        assert_true(digest_equal(&read.images[i].findings, &images[i].findings));
+    }
+    free(read.images);
+    for (size_t i = 0; i < 2; i++) {
+        json_t *statement = scan_same_statement(&same);
+
+        json_object_del(json_array_get(json_object_get(statement, "subject"), i), "annotations");
+        assert_int_equal(read_same(statement, &read), ERROR_INVALID);
+    }
+}
+
+static void test_same__the_number_of_images_is_limited(void **state)
+{
+    struct scan_unchanged *images = memory_zero((SCAN_UNCHANGED_MAX + 1) * sizeof *images);
+    struct scan_unchanged_list same = {"0.70.0", 1000000, images, 0}, read;
+
+    (void)state;
+    for (size_t i = 0; i <= SCAN_UNCHANGED_MAX; i++) {
+        images[i] = (struct scan_unchanged){digest_of_text("image"), digest_of_text("findings")};
+    }
+    assert_int_equal(read_same(scan_same_statement(&same), &read), ERROR_INVALID);
+    same.n_images = SCAN_UNCHANGED_MAX;
+    assert_int_equal(read_same(scan_same_statement(&same), &read), OK);
+    free(read.images);
+    same.n_images++;
+    assert_int_equal(read_same(scan_same_statement(&same), &read), ERROR_INVALID);
+    free(images);
+}
+
+static void test_gaps__are_listed_once_and_in_plain_text(void **state)
+{
+    json_t *gaps = json_array(), *details = json_pack("{s:o}", "incomplete", gaps), *shown;
+
+    (void)state;
+    scan_gaps_add(gaps, SCAN_GAP_UNKNOWN_LAYERS, "a\x1b\x7f ~");
+    scan_gaps_add(gaps, SCAN_GAP_UNREAD_SYSTEM, "first");
+    scan_gaps_add(gaps, SCAN_GAP_UNREAD_SYSTEM, "second");
+    assert_int_equal(json_array_size(gaps), 2);
+    shown = scan_gaps_json(details, true);
+    assert_int_equal(json_array_size(shown), 2);
+    assert_quoted_members("system", json_array_get(shown, 0),
+                          "{'reason': 'unread_system', 'text': 'first'}");
+    assert_quoted_members("layers", json_array_get(shown, 1),
+                          "{'reason': 'unknown_layers', 'text': 'a?? ~'}");
+    json_decref(shown);
+
+    json_object_clear(details);
+    assert_int_equal(scan_gaps_of(details, true), SCAN_GAP_BIT(SCAN_GAP_OLD_WORKER));
+    assert_int_equal(scan_gaps_of(details, false), 0);
+    json_decref(details);
+}
+
+static void test_scan_result__its_summary_has_only_numbers(void **state)
+{
+    struct buffer findings, summary;
+    struct scan_reduced result;
+    json_t *read;
+
+    (void)state;
+    buffer_init(&findings, SCAN_BLOB_MAX);
+    buffer_init(&summary, SCAN_BLOB_MAX);
+    assert_int_equal(reduce(run_of("trivy"), OF_TRIVY(ONE "," TWO), &result), OK);
+    scan_blobs_split(result.details, &findings, &summary);
+    assert_int_equal(scan_findings_parse(buffer_view(&findings), &read), OK);
+    assert_quoted_members("findings", read,
+                          "{'time': null, 'dbTime': null, 'arch': 'arm64', "
+                          "'versions': {'libssl3': ['3.0']}, 'fixes': {'high': ['3.1', '3.2']}}");
+    json_decref(read);
+    assert_int_equal(scan_findings_parse(buffer_view(&summary), &read), OK);
+    assert_quoted_members("summary", read,
+                          "{'aliases': null, 'versions': null, 'fixes': null, 'arch': null}");
+    assert_quoted_members("counts", json_object_get(read, "vulnerabilities"),
+                          "{'high': {'fixable': 2, 'unfixable': 0}}");
+    json_decref(read);
+    json_decref(result.details);
+    buffer_release(&findings);
+    buffer_release(&summary);
+}
+
+static void test_signature__needs_a_whole_key_and_a_whole_signature(void **state)
+{
+    const struct bytes message = BYTES_LITERAL("message");
+    uint8_t private_key[SIGNATURE_KEY_SIZE], public_key[SIGNATURE_KEY_SIZE];
+    uint8_t read[SIGNATURE_KEY_SIZE] = {0}, raw[SIGNATURE_SIZE];
+    const struct bytes key = bytes_of(read, sizeof read), signature = bytes_of(raw, sizeof raw);
+    struct buffer pem;
+
+    (void)state;
+    signature_make_key(private_key, public_key);
+    signature_sign(private_key, message, raw);
+    buffer_init(&pem, 1024);
+    signature_key_pem(bytes_of(public_key, sizeof public_key), &pem);
+    assert_true(signature_key_of_pem(buffer_view(&pem), read));
+    assert_true(signature_is_valid(key, message, signature));
+    assert_false(signature_is_valid(bytes_slice(key, 0, key.size - 1), message, signature));
+    assert_false(signature_is_valid(key, message, bytes_slice(signature, 0, signature.size - 1)));
+    buffer_release(&pem);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -244,6 +430,13 @@ int main(void)
         cmocka_unit_test(test_scan_result__packages_without_a_system_are_something),
         cmocka_unit_test(test_scan_result__other_images_and_reports_are_refused),
         cmocka_unit_test(test_scan_result__every_changed_byte_of_an_envelope_is_refused),
+        cmocka_unit_test(test_scan_result__each_member_is_checked),
+        cmocka_unit_test(test_scan_result__the_lists_of_packages_are_optional_and_limited),
+        cmocka_unit_test(test_same__each_image_has_its_own_findings),
+        cmocka_unit_test(test_same__the_number_of_images_is_limited),
+        cmocka_unit_test(test_gaps__are_listed_once_and_in_plain_text),
+        cmocka_unit_test(test_scan_result__its_summary_has_only_numbers),
+        cmocka_unit_test(test_signature__needs_a_whole_key_and_a_whole_signature),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

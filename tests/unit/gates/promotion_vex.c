@@ -1,6 +1,7 @@
 #include "base/bytes.h"
 #include "promotion/evidence/evidence.h"
 #include "promotion/evidence/vex.h"
+#include "tests/lib/quoted_json.h"
 #include "tests/lib/test.h"
 
 #include <jansson.h>
@@ -84,6 +85,7 @@ static void test_vex__the_image_is_known_by_digest_and_name(void **state)
     expect_image("{\"identifiers\":{\"purl\":\"pkg:oci/web\"}}");
     expect_image(
         "{\"@id\":\"pkg:oci/web?repository_url=registry.example:5000%2Fdev%2Fshop%2Fweb\"}");
+    expect_image("{\"@id\":\"pkg:oci/web?repository_url=registry.example:5000%2Fdev%2Fshop\"}");
     expect_image("{\"@id\":\"pkg:docker/shop/web\"}");
     /* As the first version of the format has it. */
     expect_image("\"pkg:oci/web\"");
@@ -105,8 +107,13 @@ static void test_vex__an_image_is_named_with_its_architecture(void **state)
 static void test_vex__other_images_are_others(void **state)
 {
     static const char *const others[] = {
-        ("pkg:oci/web@sha256%3A" OTHERS), "pkg:oci/api", "pkg:docker/shop/web@1.0",
-        "pkg:oci/web?repository_url=registry.example:5000%2Fprod%2Fweb", "https://x/web"};
+        ("pkg:oci/web@sha256%3A" OTHERS),
+        "pkg:oci/api",
+        "pkg:oci/eb",
+        "pkg:docker/other/web",
+        "pkg:docker/shop/web@1.0",
+        "pkg:oci/web?repository_url=registry.example:5000%2Fprod%2Fweb",
+        "https://x/web"};
     char text[400];
 
     (void)state;
@@ -176,6 +183,83 @@ static void test_vex__a_long_document_is_not_kept_in_part(void **state)
     json_decref(details);
 }
 
+/* What is kept of a document with these statements. The caller owns the details. */
+static json_t *read_document(const char *statements)
+{
+    json_t *subject = quoted_json("{'name': 'dev/shop/web', 'digest': {'sha256': '" HEX "'}}");
+    json_t *document = quoted_json("{'timestamp': '2026-01-08T18:02:03Z'}");
+    json_t *details = json_object();
+
+    json_object_set_new(document, "statements", quoted_json(statements));
+    vex_read(document, subject, details);
+    json_decref(document);
+    json_decref(subject);
+    return details;
+}
+
+#define PARTS(list) "{'@id': 'pkg:oci/web', 'subcomponents': [" list "]}"
+#define WHOLE       "{'packages': null}"
+
+static void test_vex__a_statement_covers_all_of_its_products_and_no_more(void **state)
+{
+    static const struct {
+        const char *name, *status, *products, *kept;
+    } rows[] = {
+        {"the image first", "fixed", "'pkg:oci/web', " PARTS("'pkg:npm/a'"), WHOLE},
+        {"the image last", "fixed", PARTS("'pkg:npm/a'") ", 'pkg:oci/web'", WHOLE},
+        {"another image beside a package", "fixed", "'pkg:oci/api', 'pkg:npm/a'",
+         "{'packages': {'a': []}}"},
+        {"any version first", "fixed", "'pkg:npm/a', 'pkg:npm/a@1'", "{'packages': {'a': []}}"},
+        {"any version last", "fixed", "'pkg:npm/a@1', 'pkg:npm/a'", "{'packages': {'a': []}}"},
+        {"an unknown part is fixed", "fixed", PARTS("'a file', 'pkg:npm/a'"),
+         "{'packages': {'a': []}}"},
+        {"an unknown first part is affected", "affected", PARTS("'a file', 'pkg:npm/a'"), WHOLE},
+        {"an unknown last part is affected", "affected", PARTS("'pkg:npm/a', 'a file'"), WHOLE},
+        {"the architecture of a package", "fixed", "'pkg:deb/a?arch=arm64'",
+         "{'arch': null, 'packages': {'a?arm64': []}}"},
+    };
+    char text[400];
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        json_t *details, *kept;
+
+        snprintf(text, sizeof text,
+                 "[{'vulnerability': 'CVE-1', 'status': '%s', 'products': [%s]}]", rows[i].status,
+                 rows[i].products);
+        details = read_document(text);
+        kept = json_object_get(json_object_get(details, "vex"), "statements");
+        assert_int_equal(json_array_size(kept), 1);
+        assert_quoted_members(rows[i].name, json_array_get(kept, 0), rows[i].kept);
+        json_decref(details);
+    }
+}
+
+#define VALID   "{'vulnerability': 'CVE-1', 'status': 'fixed'}"
+#define INVALID "{'vulnerability': 'CVE-2', 'status': 'not_affected'}"
+
+static void test_vex__one_invalid_statement_voids_the_document(void **state)
+{
+    static const struct {
+        const char *statements;
+        size_t n_kept;
+    } rows[] = {{"[" VALID "," VALID "]", 2},
+                {"[" INVALID "," VALID "]", 0},
+                {"[" VALID "," INVALID "]", 0},
+                {VALID, 0}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        json_t *details = read_document(rows[i].statements), *vex = json_object_get(details, "vex");
+
+        if (json_array_size(json_object_get(vex, "statements")) != rows[i].n_kept ||
+            (json_object_get(vex, "why") == NULL) != (rows[i].n_kept > 0)) {
+            fail_msg("%s", rows[i].statements);
+        }
+        json_decref(details);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -185,6 +269,8 @@ int main(void)
         cmocka_unit_test(test_vex__packages_have_versions_and_architectures),
         cmocka_unit_test(test_vex__invalid_documents_say_why),
         cmocka_unit_test(test_vex__a_long_document_is_not_kept_in_part),
+        cmocka_unit_test(test_vex__a_statement_covers_all_of_its_products_and_no_more),
+        cmocka_unit_test(test_vex__one_invalid_statement_voids_the_document),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
