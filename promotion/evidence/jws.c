@@ -35,9 +35,12 @@ static enum error read_headers(json_t *headers, struct notation *out, struct ref
     if (out->algorithm == NULL) {
         return evidence_refuse(refusal, "PAYLOAD_INVALID", "the signature names no alg");
     }
+    /* An expiry of 0 would stand for none. */
     if (expiry != NULL &&
-        (text == NULL || clock_parse(bytes_of_string(text), &out->expiry_ms) != OK)) {
-        return evidence_refuse(refusal, "PAYLOAD_INVALID", EXPIRY " must be a time of RFC 3339");
+        (text == NULL || clock_parse(bytes_of_string(text), &out->expiry_ms) != OK ||
+         out->expiry_ms == 0)) {
+        return evidence_refuse(refusal, "PAYLOAD_INVALID",
+                               EXPIRY " must be a time of RFC 3339 after the epoch");
     }
     json_object_foreach(headers, name, value)
     {

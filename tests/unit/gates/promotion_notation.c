@@ -27,8 +27,9 @@ struct jws {
     bool is_general;     /* The other form of JSON. */
     bool is_key_alone;   /* The trust has the key and no CA. */
     bool is_old, is_stamped;
-    const char *extended; /* Key usage of the certificate; NULL: codeSigning. */
-    const char *code;     /* NULL: believed. */
+    const char *extended;  /* Key usage of the certificate; NULL: codeSigning. */
+    const char *not_after; /* The end of the trust in the key. */
+    const char *code;      /* NULL: believed. */
 };
 
 struct scene {
@@ -101,13 +102,17 @@ static json_t *make_jws(const struct scene *scene, const struct jws *how)
     return envelope;
 }
 
-static void make_trust(struct scene *scene, bool is_key_alone)
+static void make_trust(struct scene *scene, const struct jws *how)
 {
     const struct x509_pair *root = &scene->root;
     char *pem = x509_pem(&root, 1);
 
-    if (is_key_alone) {
-        fixture_trust(&scene->fixture, "release", scene->signer.key);
+    if (how->is_key_alone) {
+        json_t *entry = fixture_trust(&scene->fixture, "release", scene->signer.key);
+
+        if (how->not_after != NULL) {
+            json_object_set_new(entry, "notAfter", json_string(how->not_after));
+        }
     } else {
         json_decref(scene->fixture.document);
         scene->fixture.document = json_pack("{s:{s:{s:s,s:{s:s,s:s}}},s:{s:{s:s}},s:{s:{s:s}}}",
@@ -131,7 +136,7 @@ static void notation(void **state, const struct jws *how)
     json_t *envelope;
 
     scene->signer = x509_make(&spec, &scene->root);
-    make_trust(scene, how->is_key_alone);
+    make_trust(scene, how);
     envelope = make_jws(scene, how);
     fixture_layer(&scene->fixture, JOSE,
                   how->is_general ? json_pack("{s:[o]}", "signatures", envelope) : envelope);
@@ -198,11 +203,19 @@ NOTATION(with_a_critical_header_that_is_missing,
 NOTATION(of_another_content_type,
          .headers = "{\"alg\":\"ES256\",\"cty\":\"text/plain\"," CRIT SCHEME ":\"notary.x509\"}",
          .code = "FORMAT_UNSUPPORTED")
+NOTATION(
+    of_another_scheme,
+    .headers =
+        "{\"alg\":\"ES256\",\"cty\":\"application/vnd.cncf.notary.payload.v1+json\"," CRIT SCHEME
+        ":\"other\"}",
+    .code = "FORMAT_UNSUPPORTED")
 NOTATION(that_ended, .headers = ENDS("2026-12-31T00:00:00Z"), .code = "SIGNATURE_EXPIRED")
 /* NOW_MS is 2027-01-15T08:00:00Z. */
 NOTATION(that_ended_by_its_own_time_zone, .headers = ENDS("2027-01-15T09:00:00+01:00"),
          .code = "SIGNATURE_EXPIRED")
 NOTATION(that_ends_by_its_own_time_zone, .headers = ENDS("2027-01-15T07:00:01-01:00"))
+NOTATION(that_ended_at_the_epoch, .headers = ENDS("1970-01-01T00:00:00Z"),
+         .code = "PAYLOAD_INVALID")
 NOTATION(that_ends_at_no_time, .headers = ENDS("soon"), .code = "PAYLOAD_INVALID")
 NOTATION(about_another_digest, .target = TARGET(MANIFEST, EMPTY, "19"), .code = "SUBJECT_MISMATCH")
 NOTATION(about_another_media_type, .target = TARGET("text/plain", SUBJECT, "19"),
@@ -213,6 +226,17 @@ NOTATION(about_nothing, .target = "\"size\":19", .code = "PAYLOAD_INVALID")
 static void test_notation__counts_until_its_own_end(void **state)
 {
     const struct jws how = {.headers = ENDS("2027-01-16T08:00:00Z")};
+
+    notation(state, &how);
+    assert_int_equal(((struct scene *)*state)->fixture.facts.facts[0].valid_until_ms,
+                     NOW_MS + 86400000);
+}
+
+static void test_notation__counts_no_longer_than_its_key(void **state)
+{
+    const struct jws how = {.headers = ENDS("2027-01-20T08:00:00Z"),
+                            .is_key_alone = true,
+                            .not_after = "2027-01-16T08:00:00Z"};
 
     notation(state, &how);
     assert_int_equal(((struct scene *)*state)->fixture.facts.facts[0].valid_until_ms,
@@ -255,6 +279,9 @@ int main(void)
         T(test_notation__about_another_media_type),
         T(test_notation__about_another_size),
         T(test_notation__about_nothing),
+        T(test_notation__counts_no_longer_than_its_key),
+        T(test_notation__of_another_scheme),
+        T(test_notation__that_ended_at_the_epoch),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
