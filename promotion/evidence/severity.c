@@ -73,8 +73,11 @@ static size_t read_text(const char *text)
     return *end == '\0' || cvss_score(text, &score) ? severity_of_score(score) : SEVERITY_UNREAD;
 }
 
-static size_t read_value(const json_t *value)
+/* A rating is an object with a score, or the score alone. */
+static size_t read_rating(const json_t *rating)
 {
+    const json_t *value = json_is_object(rating) ? json_object_get(rating, "score") : rating;
+
     return json_is_number(value) ? severity_of_score(json_number_value(value))
                                  : read_text(json_string_value(value));
 }
@@ -93,12 +96,12 @@ size_t severity_worst(const json_t *ratings)
     const json_t *rating;
 
     if (!json_is_array(ratings)) {
-        worst = read_value(json_is_object(ratings) ? json_object_get(ratings, "score") : ratings);
+        worst = read_rating(ratings);
         return worst == SEVERITY_UNREAD ? 0 : worst;
     }
     json_array_foreach(ratings, i, rating)
     {
-        size_t severity = read_value(json_object_get(rating, "score"));
+        size_t severity = read_rating(rating);
 
         is_unread = is_unread || severity == SEVERITY_UNREAD;
         worst = severity < worst ? severity : worst;

@@ -4,6 +4,7 @@
 #include "promotion/evidence/refusal.h"
 #include "promotion/evidence/report.h"
 #include "promotion/evidence/scan_list.h"
+#include "tests/lib/quoted_json.h"
 #include "tests/lib/test.h"
 
 #include <jansson.h>
@@ -170,6 +171,8 @@ static void test_vulnerabilities__are_rated_by_words_scores_and_vectors(void **s
     expect_severity("[]", "unknown");
     expect_severity("\"HIGH\"", "high");
     expect_severity("{\"score\":4}", "medium");
+    expect_severity("[\"low\",\"CRITICAL\"]", "critical");
+    expect_severity("[7.5,{\"score\":\"low\"}]", "high");
     expect_severity("[{\"score\":\"CVSS:3.1/AV:N/AC:H/PR:N/UI:N/S:C/C:H/I:H/A:H\"}]", "critical");
     expect_severity("[{\"score\":\"CVSS:3.0/AV:N/AC:L/PR:N/UI:N/S:U/C:N/I:N/A:H\"}]", "high");
     expect_severity("[{\"score\":\"AV:N/AC:L/Au:N/C:P/I:N/A:N\"}]", "medium");
@@ -187,6 +190,8 @@ static void test_vulnerabilities__with_a_rating_that_cannot_be_read_are_critical
     expect_severity("[{\"score\":\"awful\"}]", "critical");
     expect_severity("[{\"score\":\"CVSS:3.1/AV:N\"}]", "critical");
     expect_severity("[{\"score\":\"CVSS:9.0/AV:N\"}]", "critical");
+    expect_severity("[{\"score\":\"awful\"},{\"score\":\"n/a\"}]", "critical");
+    expect_severity("[{\"score\":\"n/a\"},{\"score\":\"awful\"}]", "critical");
     /* Another method can. */
     expect_severity("[{\"score\":\"awful\"},{\"score\":\"low\"}]", "low");
 }
@@ -206,6 +211,9 @@ static void test_cvss__scores_of_the_specifications(void **state)
         {"AV:N/AC:L/Au:N/C:N/I:N/A:C", 7.8},
         {"AV:N/AC:L/Au:N/C:C/I:C/A:C", 10.0},
         {"AV:L/AC:H/Au:N/C:C/I:C/A:C", 6.2},
+        /* These have the impacts of the second and fourth vectors, but on subsequent systems. */
+        {"CVSS:4.0/AV:N/AC:L/AT:N/PR:N/UI:N/VC:N/VI:N/VA:N/SC:H/SI:H/SA:H", 10.0},
+        {"CVSS:4.0/AV:N/AC:L/AT:N/PR:N/UI:P/VC:N/VI:N/VA:N/SC:L/SI:L/SA:N", 6.1},
     };
 
     (void)state;
@@ -217,6 +225,37 @@ static void test_cvss__scores_of_the_specifications(void **state)
             fail_msg("%s: %f", examples[i].vector, score);
         }
     }
+}
+
+static void test_cvss__a_vector_needs_every_base_metric(void **state)
+{
+    static const char *const vectors[] = {
+        "CVSS:3.1/AV:N/AC:L/PR:N/UI:N/S:U/C:H/I:H",
+        "CVSS:3.1/AV:N/AC:L/PR:N/UI:N/S:U/C:H/I:H/A:X",
+        "CVSS:3.1/AV:X/AC:L/PR:N/UI:N/S:U/C:H/I:H/A:H",
+        "CVSS:3.1/AV:N/AC:L/UI:N/S:U/C:H/I:H/A:H",
+        "CVSS:3.1/AV:N/AC:L/PR:N/UI:N/C:H/I:H/A:H",
+        "CVSS:4.0/AV:N/AC:L/AT:N/PR:N/VC:H/VI:H/VA:H/SC:N/SI:N/SA:N",
+        "AV:N/AC:L/Au:N/C:N/I:N"};
+    double score;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof vectors / sizeof vectors[0]; i++) {
+        if (cvss_score(vectors[i], &score)) {
+            fail_msg("%s has the score %f", vectors[i], score);
+        }
+    }
+}
+
+static void test_vulnerabilities__a_rating_of_more_than_300_characters_is_not_read(void **state)
+{
+    char rating[320];
+
+    (void)state;
+    snprintf(rating, sizeof rating, "\"%0300d\"", 1);
+    expect_severity(rating, "low");
+    snprintf(rating, sizeof rating, "\"%0301d\"", 1);
+    expect_severity(rating, "critical");
 }
 
 static void test_vulnerabilities__count_once_for_each_version(void **state)
@@ -431,6 +470,103 @@ static void test_vulnerabilities__a_scanner_that_looked_at_nothing_says_so(void 
     free(written);
 }
 
+/* The details of a report in single quotes, which the caller owns; NULL: it is refused. */
+static json_t *details_of(const char *quoted)
+{
+    json_t *report = quoted_json(quoted), *details = json_object();
+    struct refusal refusal;
+
+    if (report_vulnerabilities(report, report, details, &refusal) != OK) {
+        json_decref(details);
+        details = NULL;
+    }
+    json_decref(report);
+    return details;
+}
+
+#define PROJECT(n, more) "{'ok': true, 'dependencyCount': " #n ", 'vulnerabilities': []" more "}"
+#define OSV(groups)                                                                                \
+    "{'results': [{'packages': [{'vulnerabilities': [{'id': 'A'}], 'groups': [" groups "]}]}]}"
+#define GITLAB(status)                                                                             \
+    "{'scan': {'type': 'container_scanning', 'status': '" status "'}, 'vulnerabilities': []}"
+#define CLAIR(joined)                                                                              \
+    "{'manifest_hash': '', 'packages': {'1': {}}, 'vulnerabilities': {'9': {'name': 'A'}}, "       \
+    "'package_vulnerabilities': {" joined "}}"
+
+static void test_vulnerabilities__a_report_counts_if_any_part_of_it_saw_packages(void **state)
+{
+    static const struct {
+        const char *name, *report, *result;
+    } rows[] = {
+        {"Trivy, last", "{'Results': [{'Class': 'secret'}, {'Class': 'lang-pkgs'}]}", "read"},
+        {"Trivy, neither", "{'Results': [{'Class': 'secret'}, {'Class': 'config'}]}", "nothing"},
+        {"Snyk, first", "[" PROJECT(1, "") "," PROJECT(0, "") "]", "read"},
+        {"Snyk, last", "[" PROJECT(0, "") "," PROJECT(1, "") "]", "read"},
+        {"Snyk, neither", "[" PROJECT(0, "") "," PROJECT(0, "") "]", "nothing"},
+        {"Snyk, the system", PROJECT(1, ", 'applications': [" PROJECT(0, "") "]"), "read"},
+        {"Snyk, an application", PROJECT(0, ", 'applications': [" PROJECT(1, "") "]"), "read"},
+        {"OSV-Scanner", OSV("{'ids': ['A']}"), "read"},
+        {"OSV-Scanner, a finding outside of groups", OSV(""), "refused"},
+        {"GitLab", GITLAB("success"), "read"},
+        {"GitLab, a scan that failed", GITLAB("failure"), "refused"},
+        {"Snyk, an application that failed", PROJECT(1, ", 'applications': [{}]"), "refused"},
+        {"Clair", CLAIR("'1': ['9']"), "read"},
+        {"Clair, a finding of no package", CLAIR(""), "refused"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        json_t *details = details_of(rows[i].report);
+        const char *result = details == NULL                               ? "refused"
+                             : json_object_get(details, "nothing") != NULL ? "nothing"
+                                                                           : "read";
+
+        if (strcmp(result, rows[i].result) != 0) {
+            fail_msg("%s: %s", rows[i].name, result);
+        }
+        json_decref(details);
+    }
+}
+
+#define OF_SNYK(more)  "{'ok': false, 'vulnerabilities': [{'id': 'A', 'severity': 'low'" more "}]}"
+#define OF_TRIVY(list) "{'Results': [{'Vulnerabilities': [" list "]}]}"
+#define LOW(id, more)  "{'VulnerabilityID': '" id "', 'Severity': 'LOW'" more "}"
+#define FIX(id, text)  LOW(id, ", 'FixedVersion': '" text "'")
+#define AT(version)    LOW("A", ", 'PkgName': 'p', 'InstalledVersion': '" version "'")
+
+static void test_vulnerabilities__keep_their_fixes_and_versions(void **state)
+{
+    static const struct {
+        const char *name, *report, *low, *details;
+    } rows[] = {
+        {"no fix", OF_SNYK(""), "{'unfixable': ['A']}", "{'fixes': null}"},
+        {"an upgrade", OF_SNYK(", 'isUpgradable': true"), "{'fixable': ['A']}", "{'fixes': null}"},
+        {"the nearest fix", OF_SNYK(", 'nearestFixedInVersion': '2'"), "{'fixable': ['A']}",
+         "{'fixes': {'low': ['2']}}"},
+        {"a fix that is no plain text, first", OF_TRIVY(FIX("A", "<b>") "," FIX("B", "1:2.0~a")),
+         "{'fixable': ['A', 'B']}", "{'fixes': {'low': ['', '1:2.0~a']}}"},
+        {"a fix that is no plain text, last", OF_TRIVY(FIX("A", "2") "," FIX("B", "<b>")),
+         "{'fixable': ['A', 'B']}", "{'fixes': {'low': ['2', '']}}"},
+        {"two versions", OF_TRIVY(AT("1:3.0") "," AT("v4")), "{'unfixable': ['A p', 'A p@v4']}",
+         "{'versions': {'p': ['3.0', '4']}}"},
+        {"an unknown version after a known one", OF_TRIVY(AT("1") "," AT("")),
+         "{'unfixable': ['A p', 'A p']}", "{'versions': {'p': ['1']}}"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        json_t *details = details_of(rows[i].report);
+
+        assert_quoted_members(rows[i].name, details, rows[i].details);
+        scan_list_fit(details);
+        assert_quoted_members(rows[i].name, details, rows[i].details);
+        assert_quoted_members(rows[i].name,
+                              json_object_get(json_object_get(details, "vulnerabilities"), "low"),
+                              rows[i].low);
+        json_decref(details);
+    }
+}
+
 /* --- long reports ----------------------------------------------------------------------------- */
 
 static void test_vulnerabilities__keep_all_aliases(void **state)
@@ -503,6 +639,87 @@ static void test_vulnerabilities__of_a_huge_report_are_counted(void **state)
     json_decref(scanner);
 }
 
+/* Add n findings to a list in in-toto's form, each with a package of its own and a fix. */
+static void add_findings(json_t *list, int n, const char *severity, const char *version)
+{
+    char id[40], package[40];
+
+    for (int i = 0; i < n; i++) {
+        snprintf(id, sizeof id, "CVE-2026-%zu", 10000 + json_array_size(list));
+        snprintf(package, sizeof package, "package-%zu", 10000 + json_array_size(list));
+        json_array_append_new(list,
+                              json_pack("{s:s, s:s, s:[{s:s, s:s, s:s}]}", "id", id, "severity",
+                                        severity, "annotations", "package", package, "version",
+                                        version, "fixedVersion", "1.2.3-4+deb12u5"));
+    }
+}
+
+/* The details as a fact keeps them, which the caller owns. Frees the list. */
+static json_t *fitted(json_t *list)
+{
+    json_t *details = json_object();
+    struct refusal refusal;
+
+    assert_int_equal(report_vulnerabilities(list, list, details, &refusal), OK);
+    scan_list_fit(details);
+    assert_true(json_dumpb(details, NULL, 0, JSON_COMPACT) < EVIDENCE_DETAILS_MAX);
+    json_decref(list);
+    return details;
+}
+
+static const json_t *fixable_of(const json_t *details, const char *severity)
+{
+    return json_object_get(json_object_get(json_object_get(details, "vulnerabilities"), severity),
+                           "fixable");
+}
+
+static void test_vulnerabilities__versions_give_way_to_the_packages_of_severe_ones(void **state)
+{
+    json_t *list = json_array(), *details;
+
+    (void)state;
+    add_findings(list, 1500, "critical", "1.2.3-4+deb12u4");
+    details = fitted(list);
+    assert_quoted_members("details", details, "{'versions': null, 'truncated': null}");
+    assert_string_equal(json_string_value(json_array_get(fixable_of(details, "critical"), 0)),
+                        "CVE-2026-10000 package-10000");
+    json_decref(details);
+}
+
+static void test_vulnerabilities__fixes_take_only_the_room_that_is_left(void **state)
+{
+    static const struct {
+        int n_findings;
+        size_t room;
+    } rows[] = {{1000, 8 * 1024 + 64}, {2000, 2 * 1024}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        json_t *list = json_array(), *details;
+
+        add_findings(list, rows[i].n_findings, "critical", "");
+        details = fitted(list);
+        assert_int_equal(json_array_size(fixable_of(details, "critical")), rows[i].n_findings);
+        assert_in_range(json_dumpb(json_object_get(details, "fixes"), NULL, 0, JSON_COMPACT), 1,
+                        rows[i].room);
+        json_decref(details);
+    }
+}
+
+/* A gate can tell an empty list from one that it cannot see. */
+static void test_vulnerabilities__only_long_lists_become_numbers(void **state)
+{
+    json_t *list = json_array(), *details;
+
+    (void)state;
+    add_findings(list, 4000, "high", "");
+    details = fitted(list);
+    assert_quoted_members("lists", json_object_get(details, "vulnerabilities"),
+                          "{'high': {'fixable': 4000, 'unfixable': []}, "
+                          "'low': {'fixable': [], 'unfixable': []}}");
+    json_decref(details);
+}
+
 /* Seconds of processor time for n groups that name one vulnerability of n versions. */
 static double time_of_groups(int n)
 {
@@ -558,6 +775,13 @@ int main(void)
         cmocka_unit_test(test_vulnerabilities__of_a_long_report_keep_their_ids_in_short),
         cmocka_unit_test(test_vulnerabilities__of_a_huge_report_are_counted),
         cmocka_unit_test(test_vulnerabilities__take_time_by_the_size_of_the_report),
+        cmocka_unit_test(test_cvss__a_vector_needs_every_base_metric),
+        cmocka_unit_test(test_vulnerabilities__a_rating_of_more_than_300_characters_is_not_read),
+        cmocka_unit_test(test_vulnerabilities__a_report_counts_if_any_part_of_it_saw_packages),
+        cmocka_unit_test(test_vulnerabilities__keep_their_fixes_and_versions),
+        cmocka_unit_test(test_vulnerabilities__versions_give_way_to_the_packages_of_severe_ones),
+        cmocka_unit_test(test_vulnerabilities__fixes_take_only_the_room_that_is_left),
+        cmocka_unit_test(test_vulnerabilities__only_long_lists_become_numbers),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
