@@ -148,8 +148,6 @@ static enum error verify_all(const struct evidence_layer *layer, const json_t *s
         error = verify_entry(layer, entry, message, &signers[*n], refusal);
         if (error == OK) {
             (*n)++;
-        } else if (error != ERROR_DENIED) {
-            return error;
         }
     }
     return *n > 0 ? OK : error;

@@ -396,9 +396,6 @@ void scan_read_scout(struct scan_list *list, const json_t *result)
                     .is_fixable = json_string_length(json_object_get(one, "fixed_by")) > 0});
         }
     }
-    if (json_array_size(result) == 0) {
-        list->nothing = "Docker Scout names no packages";
-    }
 }
 
 /* --- GitLab ----------------------------------------------------------------------------------- */
