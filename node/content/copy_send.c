@@ -67,8 +67,7 @@ static void send_read(struct copy_send *send)
     uv_buf_t piece =
         uv_buf_init((char *)send->piece, (unsigned)(left < SEND_PIECE ? left : SEND_PIECE));
 
-    if (send->is_reading || send->is_over || left == 0 ||
-        peer_queued(&send->request) >= SEND_PIECE) {
+    if (send->is_reading || left == 0 || peer_queued(&send->request) >= SEND_PIECE) {
         return;
     }
     send->is_reading = true;
