@@ -1,6 +1,8 @@
 #include "base/durable.h"
+#include "base/json.h"
 #include "node/cluster/data_path.h"
 #include "node/cluster/data_state.h"
+#include "node/cluster/fence_notice.h"
 #include "node/cluster/init.h"
 #include "node/cluster/mount_table.h"
 #include "raft/exclusion.h"
@@ -57,6 +59,47 @@ static void test_data_state__names_the_most_serious_exclusion(void **state)
         assert_true(data_state.has_identity && data_state.finding.text[0] != '\0');
         assert_int_equal(data_state_check_vacant(&data_state, "", &why), ERROR_EXISTS);
         assert_non_null(strstr(why.text, directory.path));
+    }
+    test_directory_remove(&directory);
+}
+
+/* The notice is stored only after its signature was checked, so it needs none here. */
+static void store_notice(const char *directory, const char *from)
+{
+    json_t *notice = json_pack("{s:o}", "text",
+                               json_sprintf("{\"from\": \"%s\", \"cluster\": \"%032d\", "
+                                            "\"site\": \"b\", \"address\": \"b:5000\"}",
+                                            from, 2));
+    struct buffer text;
+
+    buffer_init(&text, 1024);
+    json_write(&text, notice);
+    assert_int_equal(durable_write(directory, FENCE_FILE, 0600, buffer_view(&text), NULL), OK);
+    buffer_release(&text);
+    json_decref(notice);
+}
+
+/* A damaged notice may be about this cluster, whose members must not serve again. */
+static void test_data_state__a_notice_fences_unless_it_is_about_another_cluster(void **state)
+{
+    static const char *const damaged[] = {"", "{\"text\": \"{\\\"fro", "{\"text\": \"{}\"}"};
+    struct test_directory directory;
+    struct data_state data_state;
+
+    (void)state;
+    test_directory_make(&directory);
+    make_member(directory.path);
+    store_notice(directory.path, "0123456789abcdef0123456789abcdef");
+    data_state_read(directory.path, &data_state);
+    assert_int_equal(data_state.kind, DATA_MEMBER);
+    store_notice(directory.path, data_state.identity.cluster);
+    assert_int_equal(state_of(directory.path), DATA_SHUT_OUT);
+    for (size_t i = 0; i < sizeof damaged / sizeof damaged[0]; i++) {
+        assert_int_equal(
+            durable_write(directory.path, FENCE_FILE, 0600, bytes_of_string(damaged[i]), NULL), OK);
+        if (state_of(directory.path) != DATA_SHUT_OUT) {
+            fail_msg("the notice '%s' does not fence the node", damaged[i]);
+        }
     }
     test_directory_remove(&directory);
 }
@@ -122,6 +165,7 @@ int main(void)
         cmocka_unit_test(test_data_state__names_the_most_serious_exclusion),
         cmocka_unit_test(test_data_state__a_long_finding_does_not_cut_the_command),
         cmocka_unit_test(test_mounts__only_a_missing_disk_of_the_directory_counts),
+        cmocka_unit_test(test_data_state__a_notice_fences_unless_it_is_about_another_cluster),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
