@@ -105,16 +105,6 @@ void command_provider_put(struct buffer *out, const struct command_id *id, struc
     pack_string(out, provider->keys);
 }
 
-static bool name_check(struct bytes name, struct outcome *outcome)
-{
-    if (name.size > PROVIDER_NAME_MAX) {
-        (void)outcome_fail(outcome, ERROR_INVALID, "a name can have at most %u bytes",
-                           PROVIDER_NAME_MAX);
-        return false;
-    }
-    return subject_name_check(name, outcome);
-}
-
 void apply_provider_put(const struct command_context *context, struct unpacker *body,
                         struct outcome *outcome)
 {
@@ -126,7 +116,7 @@ void apply_provider_put(const struct command_context *context, struct unpacker *
     provider.settings = unpack_string(body, PROVIDER_SETTINGS_SIZE);
     provider.secret = unpack_bin(body, PROVIDER_SECRET_SIZE);
     provider.keys = unpack_string(body, PROVIDER_KEYS_SIZE);
-    if (!body_check(body, outcome) || !name_check(provider.name, outcome)) {
+    if (!body_check(body, outcome) || !subject_name_check(provider.name, outcome)) {
         return;
     }
     provider.keys_ms = provider.keys.size > 0 ? context->stamp_ms : 0;

@@ -6,6 +6,7 @@
 #include "store/catalog/access/users.h"
 #include "store/catalog/audit/transfers.h"
 #include "tests/lib/catalog_fixture.h"
+#include "tests/lib/next_command.h"
 
 static const uint8_t may_push[] = {0x91, 0x92, 0xa3, 'a', '/', '*', ACTION_PUSH};
 static const uint8_t may_add[] = {0x91, 0x92, 0xa3, 'a', '/', '*', ACTION_ADD};
@@ -179,6 +180,38 @@ static void test_auth_context__no_part_of_one_is_enough(void **state)
     fixture_release(&fixture);
 }
 
+static void test_auth_context__a_certificate_ends_with_a_change_of_its_issuer(void **state)
+{
+    const struct identity_provider issuer = {.name = text_of("corp"), .kind = PROVIDER_ISSUER};
+    struct catalog_fixture fixture;
+    uint64_t revision;
+    struct auth_context auth = start(&fixture, &revision);
+
+    (void)state;
+    assert_int_equal(RUN_AS_ADMIN(&fixture, command_provider_put, &issuer), OK);
+    memcpy(auth.credential.issuer, "corp", sizeof "corp");
+    auth.credential.issuer_revision = fixture.time_ms;
+    assert_int_equal(run(&fixture, &auth), OK);
+    assert_int_equal(RUN_AS_ADMIN(&fixture, command_provider_put, &issuer), OK);
+    assert_int_equal(run(&fixture, &auth), ERROR_UNAUTHORIZED);
+    fixture_release(&fixture);
+}
+
+static void test_auth_context__must_state_its_number_of_fields(void **state)
+{
+    (void)state;
+    for (uint64_t settings_seen = 0; settings_seen <= 1; settings_seen++) {
+        struct auth_context auth = {.user = text_of("ann"), .settings_seen = settings_seen};
+        struct buffer packed = fixture_command();
+
+        auth_context_pack(&packed, &auth);
+        assert_int_equal(auth_context_unpack(buffer_view(&packed), &auth), OK);
+        packed.data[0] = settings_seen == 0 ? 0x99 : 0x9c; /* Nine fields, or twelve. */
+        assert_int_equal(auth_context_unpack(buffer_view(&packed), &auth), ERROR_INVALID);
+        buffer_release(&packed);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -187,6 +220,8 @@ int main(void)
         cmocka_unit_test(test_auth_context__a_certificate_needs_its_issuer),
         cmocka_unit_test(test_auth_context__every_right_counts),
         cmocka_unit_test(test_auth_context__no_part_of_one_is_enough),
+        cmocka_unit_test(test_auth_context__a_certificate_ends_with_a_change_of_its_issuer),
+        cmocka_unit_test(test_auth_context__must_state_its_number_of_fields),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

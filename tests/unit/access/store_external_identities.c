@@ -9,6 +9,7 @@
 #include "store/catalog/access/users.h"
 #include "store/catalog/scans/scanners.h"
 #include "tests/lib/catalog_fixture.h"
+#include "tests/lib/next_command.h"
 
 static enum error put_provider(struct catalog_fixture *fixture, const char *name,
                                enum provider_kind kind)
@@ -491,6 +492,233 @@ static void test_delete__keeps_deny_rules_for_the_next_login(void **state)
     fixture_end(&fixture);
 }
 
+/* Is alice refused a pull from this repository, whatever her groups allow? */
+static bool is_refused(struct catalog_fixture *fixture, const char *repository)
+{
+    struct catalog_txn txn;
+    struct rights rights;
+
+    catalog_read(fixture->catalog, &txn);
+    rights = subject_rights(&txn, text_of("alice"), text_of(repository));
+    catalog_read_end(&txn);
+    return (rights_refused(&rights) & ACTION_PULL) != 0;
+}
+
+/* The group "barred", whose n rules deny alice to delete in team/0, and to pull from team/1 on. */
+static void bar_alice(struct catalog_fixture *fixture, unsigned n)
+{
+    struct group_record group = {.name = text_of("barred"),
+                                 .members = BYTES_LITERAL("\x91\xa5"
+                                                          "alice")};
+    struct buffer rules = fixture_command();
+
+    pack_array(&rules, n);
+    for (unsigned i = 0; i < n; i++) {
+        char glob[24];
+
+        snprintf(glob, sizeof glob, "team/%u", i);
+        pack_array(&rules, 2);
+        pack_text(&rules, glob);
+        pack_uint(&rules, GRANT_DENIES | (i == 0 ? ACTION_DELETE : ACTION_PULL));
+    }
+    group.grants = buffer_view(&rules);
+    assert_int_equal(RUN_AS_ADMIN(fixture, command_group_put, &group), OK);
+    buffer_release(&rules);
+}
+
+static void test_delete__keeps_each_deny_rule_or_else_denies_everything(void **state)
+{
+    static const struct {
+        const char *name;
+        unsigned level, n_rules;
+        bool is_local, keeps_rules, denies_all;
+    } cases[] = {
+        {"two rules", LEVEL_9, 2, .keeps_rules = true},
+        {"as many as can be kept", LEVEL_9, 128, .keeps_rules = true},
+        {"one more", LEVEL_9, 129, .keeps_rules = true, .denies_all = true},
+        {"an older level", LEVEL_8, 2, .keeps_rules = false},
+        {"a user without a provider", LEVEL_9, 2, .is_local = true},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct catalog_fixture fixture;
+        char last[24];
+
+        start(&fixture);
+        fixture_set_level(&fixture, cases[i].level);
+        assert_int_equal(cases[i].is_local ? put_user(&fixture, "alice", ACTION_PULL, true)
+                                           : log_in(&fixture, "id-1", "alice", ""),
+                         OK);
+        bar_alice(&fixture, cases[i].n_rules);
+        assert_int_equal(RUN_AS_ADMIN(&fixture, command_user_delete, text_of("alice")), OK);
+        assert_int_equal(log_in(&fixture, "id-1", "alice", "CN=Developers"), OK);
+        snprintf(last, sizeof last, "team/%u", cases[i].n_rules - 1);
+        if (is_refused(&fixture, last) != cases[i].keeps_rules ||
+            is_refused(&fixture, "team/0") != cases[i].denies_all ||
+            may_pull(&fixture, "alice") == cases[i].denies_all) {
+            fail_msg("%s", cases[i].name);
+        }
+        fixture_end(&fixture);
+    }
+}
+
+static void test_check__changes_each_person_of_its_list(void **state)
+{
+    uint8_t developers[EXTERNAL_GROUP_SIZE];
+    const struct bytes groups = bytes_of(developers, sizeof developers);
+    const struct external_identity people[] = {
+        {.id = text_of("id-1"), .groups = groups},
+        {.id = text_of("id-2")},
+        {.id = text_of("id-3"), .groups = groups, .is_gone = true},
+    };
+    struct catalog_fixture fixture;
+
+    (void)state;
+    start(&fixture);
+    mapping_id(text_of("corp"), text_of("CN=Developers"), developers);
+    assert_int_equal(log_in(&fixture, "id-1", "joins", ""), OK);
+    assert_int_equal(log_in(&fixture, "id-2", "leaves", "CN=Developers"), OK);
+    assert_int_equal(log_in(&fixture, "id-3", "gone", "CN=Developers"), OK);
+    assert_int_equal(RUN_AS_ADMIN(&fixture, command_external_check, text_of("corp"), people, 3),
+                     OK);
+    assert_true(may_pull(&fixture, "joins"));
+    assert_false(may_pull(&fixture, "leaves"));
+    assert_false(may_pull(&fixture, "gone"));
+    fixture_end(&fixture);
+}
+
+static void test_confirmation__each_event_has_its_effect(void **state)
+{
+    /* Alice is a developer with a token that is not in doubt. The news has no groups. */
+    static const struct {
+        enum confirmation_event event;
+        const char *token;
+        bool is_renewed, is_in_doubt, may_pull;
+    } cases[] = {
+        {CONFIRMATION_GIVEN, "token", .is_renewed = true},
+        {CONFIRMATION_RENEWED, "token", .is_renewed = true, .may_pull = true},
+        {CONFIRMATION_ASKING, "token", .is_in_doubt = true, .may_pull = true},
+        {CONFIRMATION_WITHHELD, "token", .may_pull = true},
+        {CONFIRMATION_LOST, "", .is_in_doubt = true, .may_pull = true},
+        {CONFIRMATION_REFUSED, "", .may_pull = false},
+        {CONFIRMATION_LAPSED, "", .may_pull = false},
+    };
+
+    (void)state;
+    assert_int_equal(sizeof cases / sizeof cases[0], CONFIRMATION_EVENTS);
+    for (size_t i = 0; i < CONFIRMATION_EVENTS; i++) {
+        struct confirmation before, after;
+        struct catalog_fixture fixture;
+
+        start_with_issuer(&fixture);
+        assert_int_equal(log_in(&fixture, "id-1", "alice", "developers"), OK);
+        assert_int_equal(confirm(&fixture, CONFIRMATION_RENEWED, CONFIRMATION_ANY, "token"), OK);
+        before = confirmation_with(&fixture, "token");
+        assert_int_equal(confirm(&fixture, cases[i].event, before.revision, ""), OK);
+        after = confirmation_with(&fixture, cases[i].token);
+        if ((after.confirmed_ms > before.confirmed_ms) != cases[i].is_renewed ||
+            after.is_in_doubt != cases[i].is_in_doubt ||
+            may_pull(&fixture, "alice") != cases[i].may_pull) {
+            fail_msg("event %d", (int)cases[i].event);
+        }
+        fixture_end(&fixture);
+    }
+}
+
+static void test_confirmation__gives_the_groups_that_the_issuer_names(void **state)
+{
+    uint8_t developers[EXTERNAL_GROUP_SIZE];
+    const struct confirmation_news news = {.event = CONFIRMATION_GIVEN,
+                                           .provider = text_of("corp"),
+                                           .id = text_of("id-1"),
+                                           .groups = bytes_of(developers, sizeof developers)};
+    struct catalog_fixture fixture;
+
+    (void)state;
+    start_with_issuer(&fixture);
+    mapping_id(news.provider, text_of("developers"), developers);
+    assert_int_equal(log_in(&fixture, "id-1", "alice", ""), OK);
+    assert_int_equal(RUN_AS_ADMIN(&fixture, command_confirmation, &news), OK);
+    assert_true(may_pull(&fixture, "alice"));
+    fixture_end(&fixture);
+}
+
+static bool has_people(struct catalog_fixture *fixture, const char *provider, bool or_linked)
+{
+    struct catalog_txn txn;
+    bool has;
+
+    catalog_read(fixture->catalog, &txn);
+    has = catalog_provider_has_people(&txn, text_of(provider), or_linked);
+    catalog_read_end(&txn);
+    return has;
+}
+
+/* A new provider of the same name may give the same ids to other people. */
+static void test_provider__takes_its_links_along_and_no_others(void **state)
+{
+    const struct bytes bob = text_of("bob"), other = text_of("other");
+    struct catalog_fixture fixture;
+
+    (void)state;
+    start(&fixture);
+    assert_int_equal(put_provider(&fixture, "other", PROVIDER_ISSUER), OK);
+    assert_int_equal(log_in(&fixture, "id-1", "alice", ""), OK);
+    assert_int_equal(log_in(&fixture, "id-2", "bob", ""), OK);
+    assert_false(has_people(&fixture, "other", true));
+    assert_int_equal(RUN_AS_ADMIN(&fixture, command_external_link, bob, other, BYTES_NONE), OK);
+    assert_true(has_people(&fixture, "corp", false) && !has_people(&fixture, "other", false));
+    assert_int_equal(map_group(&fixture, "developers", ""), OK);
+    assert_int_equal(RUN_AS_ADMIN(&fixture, command_provider_delete, text_of("corp")), OK);
+    assert_true(!has_people(&fixture, "corp", true) && has_people(&fixture, "other", true));
+    assert_int_equal(put_provider(&fixture, "corp", PROVIDER_DIRECTORY), OK);
+    assert_int_equal(log_in(&fixture, "id-1", "alice", ""), ERROR_CONFLICT);
+    assert_int_equal(log_in(&fixture, "id-2", "bob", ""), ERROR_CONFLICT);
+    fixture_end(&fixture);
+}
+
+/* Checks the keys of the provider "corp", and returns its revision. */
+static uint64_t expect_keys(struct catalog_fixture *fixture, const char *keys)
+{
+    struct identity_provider provider;
+    struct catalog_txn txn;
+
+    catalog_read(fixture->catalog, &txn);
+    assert_int_equal(catalog_provider(&txn, text_of("corp"), &provider), OK);
+    assert_true(bytes_equal_string(provider.keys, keys));
+    catalog_read_end(&txn);
+    return provider.revision;
+}
+
+static void store_keys(struct catalog_fixture *fixture, uint64_t revision, const char *keys)
+{
+    assert_int_equal(
+        RUN_AS_ADMIN(fixture, command_provider_keys, text_of("corp"), revision, text_of(keys)), OK);
+}
+
+static void test_provider__takes_only_keys_that_were_fetched_with_its_settings(void **state)
+{
+    struct catalog_fixture fixture;
+    uint64_t old;
+
+    (void)state;
+    start_with_issuer(&fixture);
+    old = expect_keys(&fixture, "");
+    store_keys(&fixture, old, "first");
+    assert_int_equal(expect_keys(&fixture, "first"), old);
+    assert_int_equal(put_provider(&fixture, "corp", PROVIDER_ISSUER), OK);
+    store_keys(&fixture, old, "stale");
+    store_keys(&fixture, expect_keys(&fixture, "first"), "second");
+    (void)expect_keys(&fixture, "second");
+    fixture_end(&fixture);
+
+    start(&fixture); /* A directory has no keys. */
+    store_keys(&fixture, expect_keys(&fixture, ""), "first");
+    (void)expect_keys(&fixture, "");
+    fixture_end(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -507,6 +735,12 @@ int main(void)
         cmocka_unit_test(test_confirmation__an_old_refusal_does_not_undo_a_login),
         cmocka_unit_test(test_lapse__ends_an_account_that_has_no_other_login),
         cmocka_unit_test(test_lapse__takes_the_groups_from_an_account_that_stays),
+        cmocka_unit_test(test_delete__keeps_each_deny_rule_or_else_denies_everything),
+        cmocka_unit_test(test_check__changes_each_person_of_its_list),
+        cmocka_unit_test(test_confirmation__each_event_has_its_effect),
+        cmocka_unit_test(test_confirmation__gives_the_groups_that_the_issuer_names),
+        cmocka_unit_test(test_provider__takes_its_links_along_and_no_others),
+        cmocka_unit_test(test_provider__takes_only_keys_that_were_fetched_with_its_settings),
     };
 
     return cmocka_run_group_tests_name("store/outside", tests, NULL, NULL);

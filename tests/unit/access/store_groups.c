@@ -4,8 +4,11 @@
 #include "store/catalog/name_set.h"
 
 #include "base/pack.h"
+#include "store/catalog/access/deny_rules.h"
 #include "store/catalog/access/users.h"
+#include "store/catalog/name.h"
 #include "tests/lib/catalog_fixture.h"
+#include "tests/lib/next_command.h"
 
 struct test_grant {
     const char *glob;
@@ -340,6 +343,145 @@ static void test_names__many_stay_distinct_and_in_order(void **state)
     free(names.more);
 }
 
+static void test_groups__who_leaves_one_stays_in_the_others(void **state)
+{
+    static const char *const groups[] = {"first", "last"};
+
+    (void)state;
+    for (size_t left = 0; left < 2; left++) {
+        struct catalog_fixture fixture;
+        struct catalog_txn txn;
+
+        fixture_init(&fixture);
+        fixture_set_level(&fixture, LEVEL_3);
+        assert_int_equal(put_user(&fixture, "ann", &(struct test_grant){"**", ACTION_PULL}, 1), OK);
+        for (size_t i = 0; i < 2; i++) {
+            assert_int_equal(put_group(&fixture, groups[i], groups[i], ACTION_PULL | GRANT_DENIES,
+                                       MEMBERS("ann")),
+                             OK);
+        }
+        assert_int_equal(drop(&fixture, groups[left], true), OK);
+        assert_int_equal(may(&fixture, "ann", groups[left]), ACTION_PULL);
+        assert_int_equal(may(&fixture, "ann", groups[1 - left]), 0);
+        assert_int_equal(drop(&fixture, groups[1 - left], true), OK);
+        catalog_read(fixture.catalog, &txn);
+        assert_int_equal(table_count(&txn, TABLE_MEMBERSHIPS), 0);
+        catalog_read_end(&txn);
+        end(&fixture);
+    }
+}
+
+static void test_groups__have_their_own_rights_and_those_of_outer_groups(void **state)
+{
+    struct catalog_fixture fixture;
+
+    (void)state;
+    fixture_init(&fixture);
+    fixture_set_level(&fixture, LEVEL_3);
+    assert_int_equal(put_group(&fixture, "web", "dev/web", ACTION_PULL, MEMBERS()), OK);
+    assert_int_equal(put_group(&fixture, "all", "lib/*", ACTION_PULL, MEMBERS("group:web")), OK);
+    assert_int_equal(may(&fixture, "group:web", "dev/web"), ACTION_PULL);
+    assert_int_equal(may(&fixture, "group:web", "lib/a"), ACTION_PULL);
+    assert_int_equal(may(&fixture, "group:all", "dev/web"), 0);
+    assert_int_equal(may(&fixture, "web", "dev/web"), 0);
+    end(&fixture);
+}
+
+static void inspect_nothing(struct catalog_txn *txn, json_t *difference)
+{
+    (void)txn;
+    (void)difference;
+}
+
+/* Tries next_command. It must cause one warning, which names this pattern, or none for NULL. */
+static void expect_warning(struct catalog_fixture *fixture, const char *glob)
+{
+    struct buffer result = fixture_command();
+    json_t *warnings = json_array(),
+           *difference = catalog_try(fixture->catalog, buffer_view(&next_command.bytes),
+                                     fixture->time_ms + 10, inspect_nothing, &result);
+    struct catalog_txn txn;
+
+    assert_non_null(difference);
+    catalog_read(fixture->catalog, &txn);
+    deny_rules_warn(&txn, difference, warnings);
+    catalog_read_end(&txn);
+    assert_int_equal(json_array_size(warnings), glob != NULL);
+    assert_true(glob == NULL || strstr(json_string_value(json_array_get(warnings, 0)), glob));
+    json_decref(warnings);
+    json_decref(difference);
+    buffer_release(&result);
+    buffer_release(&next_command.bytes);
+}
+
+static void test_groups__a_dry_run_warns_if_somebody_escapes_a_deny_rule(void **state)
+{
+    const struct test_grant rule = {"secret/*", ACTION_PULL | GRANT_DENIES};
+    const struct bytes admin = text_of("admin");
+    struct buffer grants = grants_of(&rule, 1);
+    struct group_record group = {.name = text_of("barred"), .grants = buffer_view(&grants)};
+    struct catalog_fixture fixture;
+
+    (void)state;
+    fixture_init(&fixture);
+    fixture_set_level(&fixture, LEVEL_9);
+    assert_true(put_user(&fixture, "x", NULL, 0) == OK && put_user(&fixture, "y", NULL, 0) == OK &&
+                put_user(&fixture, "z", NULL, 0) == OK);
+    assert_int_equal(put_group(&fixture, "barred", rule.glob, rule.actions, MEMBERS("x", "y")), OK);
+    assert_int_equal(put_group(&fixture, "web", "dev/web", ACTION_PULL, MEMBERS("x")), OK);
+    group.members = BYTES_LITERAL("\x91\xa1x");
+    ENCODE_COMMAND(&fixture, command_group_put, admin, &group);
+    expect_warning(&fixture, rule.glob);
+    group.members = BYTES_LITERAL("\x93\xa1x\xa1y\xa1z");
+    ENCODE_COMMAND(&fixture, command_group_put, admin, &group);
+    expect_warning(&fixture, NULL);
+    ENCODE_COMMAND(&fixture, command_group_delete, admin, group.name);
+    expect_warning(&fixture, rule.glob);
+    ENCODE_COMMAND(&fixture, command_group_delete, admin, text_of("web"));
+    expect_warning(&fixture, NULL);
+    ENCODE_COMMAND(&fixture, command_user_delete, admin, text_of("x"));
+    expect_warning(&fixture, NULL);
+    buffer_release(&grants);
+    end(&fixture);
+}
+
+/* The sizes and actions are those at which the encoding changes. */
+static void test_rights__only_a_whole_grant_is_read(void **state)
+{
+    static const size_t sizes[] = {2, 31, 32, NAME_MAX_SIZE, NAME_MAX_SIZE + 1};
+    static const unsigned actions[] = {ACTION_DELETE, ACTION_ATTACH, ACTION_PROMOTE | ACTION_PULL};
+
+    (void)state;
+    for (size_t i = 0; i < 5 * 3; i++) {
+        char glob[NAME_MAX_SIZE + 2] = "";
+        const struct test_grant two[] = {{glob, actions[i % 3]}, {"dev/web", ACTION_PULL}};
+        struct buffer packed;
+        struct unpacker in;
+        struct grant grant;
+        size_t first_size;
+
+        memset(glob, 'a', sizes[i / 3]);
+        packed = grants_of(two, 1);
+        first_size = packed.size - 1;
+        buffer_release(&packed);
+        packed = grants_of(two, 2);
+        for (size_t size = 0; size < packed.size; size++) {
+            const bool is_whole = size >= first_size && strlen(glob) <= NAME_MAX_SIZE;
+
+            unpack_start(&in, bytes_slice(buffer_view(&packed), 1, size));
+            if (grant_next(&in, &grant) != is_whole ||
+                (is_whole && (!bytes_equal_string(grant.glob, glob) ||
+                              grant.bits != two[0].actions || in.rest.size != size - first_size))) {
+                fail_msg("%zu bytes of a grant of %u with a pattern of %zu", size, two[0].actions,
+                         strlen(glob));
+            }
+        }
+        packed.data[1]++; /* The first grant claims to have three fields. */
+        assert_false(rights_are_valid(buffer_view(&packed)));
+        buffer_release(&packed);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -354,6 +496,10 @@ int main(void)
         cmocka_unit_test(test_rights__anonymous_callers_only_pull_and_everybody_may),
         cmocka_unit_test(test_rights__lease_waits_for_its_level),
         cmocka_unit_test(test_rights__a_new_admin_of_one_level_is_none_of_the_cluster),
+        cmocka_unit_test(test_groups__who_leaves_one_stays_in_the_others),
+        cmocka_unit_test(test_groups__have_their_own_rights_and_those_of_outer_groups),
+        cmocka_unit_test(test_groups__a_dry_run_warns_if_somebody_escapes_a_deny_rule),
+        cmocka_unit_test(test_rights__only_a_whole_grant_is_read),
     };
 
     return cmocka_run_group_tests_name("store/groups", tests, NULL, NULL);

@@ -161,24 +161,32 @@ static void test_key__ends_with_password_and_account(void **state)
     end(&fixture);
 }
 
-static void test_key__ended_ones_make_room(void **state)
+static void expect_room_after(unsigned level, uint64_t pause_ms)
 {
     struct catalog_fixture fixture;
     char label[8];
     unsigned i;
 
-    (void)state;
     start(&fixture);
+    fixture_set_level(&fixture, level);
     for (i = 0; i < KEYS_MAX; i++) {
         snprintf(label, sizeof label, "k%u", i);
         assert_int_equal(put_key(&fixture, "ann", label, (uint8_t)(i + 1), HOUR), OK);
     }
     assert_int_equal(put_key(&fixture, "ann", "more", 99, HOUR), ERROR_DENIED);
     assert_int_equal(put_key(&fixture, "ann", "k3", 99, HOUR), OK); /* In the place of another. */
-    fixture.time_ms += 2 * HOUR;
+    fixture.time_ms += pause_ms;
     assert_int_equal(put_key(&fixture, "ann", "more", 100, HOUR), OK);
     assert_true(keys_of(&fixture, "ann") == 1);
     end(&fixture);
+}
+
+static void test_key__ended_ones_make_room(void **state)
+{
+    (void)state;
+    expect_room_after(LEVEL_4, 2 * HOUR);
+    /* After such a jump of the clocks, expired keys are kept unless their room is needed. */
+    expect_room_after(LEVEL_9, 48 * HOUR);
 }
 
 int main(void)

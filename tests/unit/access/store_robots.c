@@ -10,6 +10,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fixture.h"
+#include "tests/lib/next_command.h"
 
 #define DAY (24ull * 3600 * 1000)
 
@@ -168,6 +169,47 @@ static void test_robot__needs_its_level(void **state)
     end(&fixture);
 }
 
+static void rotate_with_life(struct catalog_fixture *fixture, uint8_t key, uint64_t life_ms,
+                             uint64_t overlap_ms)
+{
+    uint8_t bytes[32];
+
+    assert_int_equal(RUN_AS_ADMIN(fixture, command_robot_rotate, text_of("ci"), key_of(key, bytes),
+                                  text_of("cai_87654321"), life_ms, overlap_ms),
+                     OK);
+}
+
+static void test_robot__an_overlap_shortens_each_key_and_prolongs_none(void **state)
+{
+    struct catalog_fixture fixture;
+
+    (void)state;
+    start(&fixture);
+    assert_int_equal(put_robot(&fixture, "ci", "ann", 1), OK);
+    rotate_with_life(&fixture, 2, 9 * DAY, 9 * DAY);
+    rotate_with_life(&fixture, 3, DAY, 2 * DAY);
+    assert_int_equal(life_of(&fixture, 1), DAY);
+    assert_in_range(life_of(&fixture, 2), 2 * DAY, 2 * DAY + 1000);
+    end(&fixture);
+}
+
+static void test_robot__the_key_that_ended_first_makes_room(void **state)
+{
+    struct catalog_fixture fixture;
+
+    (void)state;
+    start(&fixture);
+    assert_int_equal(put_robot(&fixture, "ci", "ann", 1), OK);
+    for (uint8_t key = 2; key <= ROBOT_KEYS_MAX; key++) {
+        rotate_with_life(&fixture, key, key == 5 ? 1 : DAY, DAY);
+    }
+    rotate_with_life(&fixture, ROBOT_KEYS_MAX + 1, DAY, DAY);
+    for (uint8_t key = 1; key <= ROBOT_KEYS_MAX + 1; key++) {
+        assert_int_equal(life_of(&fixture, key), key == 5 ? 0 : DAY);
+    }
+    end(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -175,6 +217,8 @@ int main(void)
         cmocka_unit_test(test_robot__keys_overlap),
         cmocka_unit_test(test_robot__keys_go_with_it),
         cmocka_unit_test(test_robot__needs_its_level),
+        cmocka_unit_test(test_robot__an_overlap_shortens_each_key_and_prolongs_none),
+        cmocka_unit_test(test_robot__the_key_that_ended_first_makes_room),
     };
 
     return cmocka_run_group_tests_name("store/robots", tests, NULL, NULL);

@@ -289,6 +289,25 @@ static void test_bundle__the_trail_has_each_change_once(void **state)
     fixture_end(&fixture);
 }
 
+static void test_bundle__users_leave_a_group_in_any_order(void **state)
+{
+    struct catalog_fixture fixture;
+    struct buffer commands[4];
+
+    (void)state;
+    begin(&fixture);
+    commands[0] = user_named(&fixture, "x");
+    commands[1] = user_named(&fixture, "y");
+    commands[2] = user_named(&fixture, "z");
+    commands[3] = group_with(&fixture, "ops", BYTES_LITERAL("\x93\xa1x\xa1y\xa1z"));
+    assert_int_equal(apply_bundle(&fixture, seen_now(&fixture), commands, 4), OK);
+    commands[0] = without_user(&fixture, "z");
+    commands[1] = without_user(&fixture, "x");
+    assert_int_equal(apply_bundle(&fixture, seen_now(&fixture), commands, 2), OK);
+    expect_members(&fixture, "ops", BYTES_LITERAL("\x91\xa1y"));
+    fixture_end(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -298,6 +317,7 @@ int main(void)
         cmocka_unit_test(test_bundle__an_earlier_view_is_refused),
         cmocka_unit_test(test_bundle__carries_settings_only),
         cmocka_unit_test(test_bundle__the_trail_has_each_change_once),
+        cmocka_unit_test(test_bundle__users_leave_a_group_in_any_order),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -7,6 +7,7 @@
 #include "base/pack.h"
 #include "store/catalog/members.h"
 #include "tests/lib/catalog_fixture.h"
+#include "tests/lib/next_command.h"
 
 #define CLUSTER "0123456789abcdef0123456789abcdef"
 
@@ -223,6 +224,25 @@ static void test_certificates_clear__leaves_the_present_ca(void **state)
     fixture_release(&fixture);
 }
 
+/* An id of zeros says that the member's certificate is from some former CA. */
+static void test_ca_replace__waits_for_an_unknown_ca_only_if_one_must_go(void **state)
+{
+    const struct member_certificates unknown = {.peers = {1000, 2000}};
+    struct catalog_fixture fixture;
+
+    (void)state;
+    create(&fixture);
+    fixture_set_level(&fixture, LEVEL_6);
+    assert_int_equal(RUN_AS_ADMIN(&fixture, command_member_certificates, 1, &unknown), OK);
+    for (unsigned i = 0; i <= FORMER_CAS_MAX; i++) {
+        char before[16];
+
+        snprintf(before, sizeof before, "ca %u", i);
+        assert_int_equal(replace(&fixture, before, i + 1), i < FORMER_CAS_MAX ? OK : ERROR_BUSY);
+    }
+    fixture_release(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -230,6 +250,7 @@ int main(void)
         cmocka_unit_test(test_ca_forget__waits_for_every_member),
         cmocka_unit_test(test_member_certificates__go_with_the_member),
         cmocka_unit_test(test_certificates_clear__leaves_the_present_ca),
+        cmocka_unit_test(test_ca_replace__waits_for_an_unknown_ca_only_if_one_must_go),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
