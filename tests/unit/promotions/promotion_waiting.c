@@ -3,6 +3,7 @@
 #include "promotion/lifecycle/supersede.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/content/leases.h"
+#include "store/catalog/content/read_only.h"
 #include "tests/lib/promotion_fixture.h"
 
 /* Promotions that wait beside each other: which of them join, go first, lose items or end.
@@ -17,9 +18,11 @@
  *   ask IMAGE...    promote them to test, and request prod
  *   again IMAGE...  only request prod
  *   ship IMAGE...   like ask, and approve and commit that
+ *   back IMAGE...   request a rollback of prod to these images
  *   ok N, go N      approve a promotion; approve and commit it
  *   try N           commit it
  *   drop STAGE IMAGE   withdraw the image
+ *   close SERVICE   make its repository in prod read-only
  *   forward         add forward_only to the pipeline
  *   days N          let time pass
  *   run             commit whatever is due, oldest first, as the leader does
@@ -127,7 +130,7 @@ static void read_images(struct world *world, char *text, struct images *out)
     }
 }
 
-/* A rollback withdraws the images. */
+/* A rollback restores the images, or withdraws them if they have no tags. */
 static void request(struct world *world, const char *actor, enum promotion_kind kind,
                     const char *from, const char *to, struct images images,
                     char id[PROMOTION_ID_SIZE + 1])
@@ -146,9 +149,8 @@ static void request(struct world *world, const char *actor, enum promotion_kind 
     for (size_t i = 0; i < images.n; i++) {
         snprintf(names[i], sizeof names[i], "%s/shop/%s", from, images.sources[i]);
         images.items[i].source = text_of(names[i]);
-        images.items[i].n_tags = kind == KIND_ROLLBACK ? 0 : images.items[i].n_tags;
     }
-    if (kind == KIND_ROLLBACK) {
+    if (kind == KIND_ROLLBACK && images.items[0].n_tags == 0) {
         wish.n_items = 0;
         wish.n_leaving = images.n;
         wish.rollback.hold = ROLLBACK_HOLDS_NONE;
@@ -206,9 +208,15 @@ static void step_with_images(struct world *world, const char *verb, char *text)
 
     read_images(world, text, &images);
     if (stage != NULL) {
+        images.items[0].n_tags = 0;
         request(world, "ci", KIND_ROLLBACK, stage, stage, images, id);
         (void)shop_decide(&world->fixture, "alice", id, true);
         commit(world, id);
+        return;
+    }
+    if (strcmp(verb, "back") == 0) {
+        request(world, "ci", KIND_ROLLBACK, "prod", "prod", images, id);
+        note_new(world);
         return;
     }
     if (strcmp(verb, "again") == 0) {
@@ -235,6 +243,17 @@ static void step_with_images(struct world *world, const char *verb, char *text)
     take(world);
 }
 
+static void make_read_only(struct world *world, const char *service)
+{
+    struct command_id id = fixture_id(&world->fixture);
+    struct buffer command = fixture_command();
+    char repository[48];
+
+    snprintf(repository, sizeof repository, "prod/shop/%s", service);
+    command_read_only_put(&command, &id, text_of("admin"), text_of(repository), text_of("repair"));
+    assert_int_equal(fixture_apply(&world->fixture, &command), OK);
+}
+
 static void step(struct world *world, char *text)
 {
     const char *verb = strtok_r(NULL, " ", &text);
@@ -245,6 +264,8 @@ static void step(struct world *world, char *text)
         world->fixture.time_ms += number * 24 * HOUR_MS;
     } else if (strcmp(verb, "forward") == 0) {
         shop_go_forward_only(&world->fixture);
+    } else if (strcmp(verb, "close") == 0) {
+        make_read_only(world, text);
     } else if (strcmp(verb, "run") == 0) {
         run(world);
     } else if (strcmp(verb, "try") == 0) {
@@ -392,6 +413,35 @@ static void test_waiting__a_later_tag_joins_or_follows_up(void **state)
     check_stories(SHOP_LEVEL_OWN, stories, sizeof stories / sizeof stories[0]);
 }
 
+#define SIXTEEN_TAGS "1.0.0+a+b+c+d+e+f+g+h+i+j+k+l+m+n+o"
+
+static void test_waiting__a_request_joins_only_a_promotion_that_can_take_all_of_it(void **state)
+{
+    static const struct story stories[] = {
+        {AUTO, "test web:1.0.0+latest, go 0, test web:1.0.1, test web:1.0.1/a+latest, run",
+         "committed, web:1.0.1+a+latest"},
+        {AUTO, "test api:1.0.0 web:1.0.0, test api:1.0.0/a web:1.0.0/b", "api:1.0.0+a web:1.0.0+b"},
+        {AUTO, "test api:1.0.0, test api:1.0.0/a web:1.0.0", "api:1.0.0, api:a web:1.0.0"},
+        {AUTO, "test web:" SIXTEEN_TAGS ", test web:1.0.0/p", "web:" SIXTEEN_TAGS ", web:p"},
+        /* The tag would otherwise seem to be older than the request that competes for it. */
+        {AUTO, "test api:1.0.0 web:1.0.0, test web:1.0.1+latest, test api:1.0.0/a web:1.0.0/latest",
+         "api:1.0.0 web:1.0.0, SUPERSEDED, api:a web:latest"},
+        /* The open promotion is about to end, because one of its tags has moved. */
+        {MANUAL,
+         "test api:1.0.0 web:1.0.0, remote api:1.0.0 web:1.0.0+latest, "
+         "ship web:0.9.1+latest, remote api:1.0.0/a, run",
+         "TAG_MOVED, committed, api:a"},
+        /* Each image of a follow-up repeats its own version. */
+        {VERSION, "test api:1.0.0 web:2.0.0, go 0, test api:1.0.0/a web:2.0.0/b",
+         "committed, api:1.0.0+a web:2.0.0+b"},
+        {VERSION, "test api:1.0.0 web:2.0.0, eve api:1.0.0/a web:2.0.0/b, go 0",
+         "committed, api:1.0.0+a web:2.0.0+b"},
+    };
+
+    (void)state;
+    check_stories(SHOP_LEVEL_OWN, stories, sizeof stories / sizeof stories[0]);
+}
+
 static void push_index(struct world *world, const char *tag)
 {
     struct manifest_put put = fixture_put_of("dev/shop/web", "an index");
@@ -447,10 +497,33 @@ static void test_waiting__a_commit_removes_only_what_it_replaces(void **state)
          "api:1.0.0 web:1.0.0+latest, web:1.0.1+latest"},
         {AUTO, "test api:1.0.0 web:1.0.0+latest, ship web:0.9.1+latest, run",
          "api:1.0.0, committed"},
+        /* A person's commit also takes the tag from a later build. */
+        {AUTO, "ask web:0.9.1+latest, test api:1.0.0 web:1.0.0+latest, go 0",
+         "committed, SUPERSEDED, api:1.0.0"},
+        {AUTO, "test api:1.0.0 web:1.0.0, again web:1.0.0, go 1", "api:1.0.0, committed"},
+        /* Every image of the commit counts, for every promotion that waits. */
+        {AUTO, "test db:1.0.0 web:2.0.0+latest, test api:1.0.0 web:1.0.1+latest, go 1",
+         "db:1.0.0, committed"},
+        {AUTO, "test web:1.0.0, test api:1.0.0 web:1.0.1, go 1", "SUPERSEDED, committed"},
+        {AUTO, "test web:1.0.0, test web:1.0.1, test web:1.0.2, go 2",
+         "SUPERSEDED, SUPERSEDED, committed"},
     };
 
     (void)state;
     check_stories(SHOP_LEVEL_OWN, stories, sizeof stories / sizeof stories[0]);
+}
+
+static void test_waiting__the_audit_trail_has_each_tag_that_is_left_out(void **state)
+{
+    struct world world;
+
+    (void)state;
+    world_open(&world, SHOP_LEVEL_OWN, "", AUTO);
+    tell(&world, "test api:1.0.0 db:1.0.0 web:1.0.0+a, again db:1.0.0, go 1");
+    assert_int_equal(count_left_out(&world, "SUPERSEDED"), 0);
+    tell(&world, "test web:1.0.1, go 2");
+    assert_int_equal(count_left_out(&world, "SUPERSEDED"), 2);
+    world_close(&world);
 }
 
 #define THREE "ask web:1.1.0+stable, ask web:1.1.2+stable, ask web:1.1.1+stable, "
@@ -473,15 +546,113 @@ static void test_waiting__ready_ones_commit_in_order(void **state)
          "ask web:1.1.2+stable, ask web:1.1.0-alpine+stable, ask web:1.1.1+stable, ok 0, ok 1, "
          "ok 2, run",
          "TAG_MOVED, TAG_MOVED, committed"},
+        /* The first is no member of that cycle, and waits for it. */
+        {MANUAL,
+         "ask web:1.0.0+stable, ask web:1.1.2+stable, ask web:1.1.0-alpine+stable, "
+         "ask web:1.1.1+stable, ok 0, ok 1, ok 2, ok 3, run",
+         "TAG_MOVED, TAG_MOVED, TAG_MOVED, committed"},
+        /* Not even a higher version passes a rollback. */
+        {MANUAL,
+         "ship web:1.0.0+stable, ship web:1.0.1+stable, back web:1.0.0/stable, "
+         "ask web:1.0.2+stable, ok 2, ok 3, try 3, try 2",
+         "committed, committed, committed, web:1.0.2+stable"},
     };
 
     (void)state;
     check_stories(SHOP_LEVEL_OWN, stories, sizeof stories / sizeof stories[0]);
 }
 
+#define BOTH_READY ", ok 0, ok 1, run"
+#define OLDER_WINS "committed, TAG_MOVED"
+#define LATER_WINS "TAG_MOVED, committed"
+#define TIMED      "\"gates\":[{\"id\":\"s\",\"type\":\"soak\",\"min\":\"36h\"}]"
+
+static void test_waiting__every_image_of_a_set_counts_for_the_order(void **state)
+{
+    static const struct story stories[] = {
+        {MANUAL, "ask web:1.0.0+stable, ask api:1.0.1 web:1.0.1+stable" BOTH_READY, LATER_WINS},
+        /* The later request lacks a repository of the older one. */
+        {MANUAL, "ask api:1.0.0+stable web:1.0.0, ask api:1.0.1+stable" BOTH_READY, OLDER_WINS},
+        {MANUAL,
+         "ask api:1.0.0 web:1.0.0+stable, ask db:1.0.1 web:1.0.1+stable, ok 0, ok 1, "
+         "try 1, run",
+         OLDER_WINS},
+        /* Versions count only where both want the same tag, and only if they agree. */
+        {MANUAL, "ask api:1.0.0 web:1.0.2+stable, ask api:1.0.1 web:1.0.1+stable" BOTH_READY,
+         OLDER_WINS},
+        {MANUAL, "ask api:1.0.2 web:1.0.0+stable, ask api:1.0.1 web:1.0.1+stable" BOTH_READY,
+         LATER_WINS},
+        {MANUAL,
+         "ask api:1.0.0+stable web:1.0.2+stable, ask api:1.0.1+stable web:1.0.1+stable" BOTH_READY,
+         LATER_WINS},
+    };
+
+    (void)state;
+    check_stories(SHOP_LEVEL_OWN, stories, sizeof stories / sizeof stories[0]);
+}
+
+static void test_waiting__only_a_promotion_that_can_commit_holds_up_another(void **state)
+{
+    static const struct story stories[] = {
+        {MANUAL, "ask web:1.0.0+stable, ask api:1.0.1 web:1.0.1+stable, close api, ok 1, go 0",
+         "committed, api:1.0.1 web:1.0.1+stable"},
+        {MANUAL, "ask api:1.0.0+stable, ask api:1.0.1+stable web:1.0.1, close web, ok 1, go 0",
+         "committed, api:1.0.1+stable web:1.0.1"},
+        /* After a change of the pipeline, the first to get its new plan does not win for that. */
+        {TIMED, "ask web:1.0.0+stable, ask web:1.0.1+stable, days 2, forward, try 0, try 0, run",
+         LATER_WINS},
+        {TIMED, "ask web:1.0.0+stable, days 2, ask web:1.0.1+stable, forward, try 0, try 0",
+         "committed, web:1.0.1+stable"},
+    };
+
+    (void)state;
+    check_stories(SHOP_LEVEL_OWN, stories, sizeof stories / sizeof stories[0]);
+}
+
+/* More are ready than a chain of waiting promotions may have members. */
+static void test_waiting__of_many_that_are_ready_only_the_best_commits(void **state)
+{
+    const size_t n = 12;
+    struct world world;
+    char text[32];
+
+    (void)state;
+    world_open(&world, SHOP_LEVEL_OWN, "", MANUAL);
+    for (size_t i = 0; i < n; i++) {
+        snprintf(text, sizeof text, "ask web:1.0.%zu+stable", i);
+        tell(&world, text);
+        approve(&world, world.ids[i]);
+    }
+    for (size_t i = 0; i < n - 1; i++) {
+        assert_int_equal(shop_commit(&world.fixture, world.ids[i]).status, ERROR_GATE);
+    }
+    commit(&world, world.ids[n - 1]);
+    world_close(&world);
+}
+
 #define PENDING "\"supersede\":\"supersede-pending\"," MANUAL
 #define FAIL    "\"supersede\":\"fail\",\"override\":{\"users\":[\"alice\",\"bob\"],\"min\":2}," MANUAL
 #define TWO_IDS "forward, ship web:9fc0a1b+stable, ship web:0a1b2c3+stable, "
+
+static void test_waiting__a_request_ends_others_by_any_of_its_images(void **state)
+{
+    static const struct story stories[] = {
+        {PENDING, "ask web:1.0.0+stable, ask api:1.0.0 web:1.0.1+stable",
+         "SUPERSEDED, api:1.0.0 web:1.0.1+stable"},
+        {AUTO, "test web:a/latest, test api:1.0.0 web:b/latest",
+         "SUPERSEDED, api:1.0.0 web:latest"},
+        {MANUAL, "test api:1.0.0 web:1.0.0, remote web:1.0.0, remote api:1.0.0 web:1.0.0",
+         "SUPERSEDED, api:1.0.0 web:1.0.0"},
+        /* Where images soak, a set stays if one of its images has a tag of its own. */
+        {SOAK, "test api:a/latest web:a/stable, test api:b/latest web:b/stable",
+         "SUPERSEDED, api:latest web:stable"},
+        {SOAK, "test api:a/latest web:a/latest+own, test api:b/latest web:b/latest",
+         "api:latest web:latest+own, api:latest web:latest"},
+    };
+
+    (void)state;
+    check_stories(SHOP_LEVEL_OWN, stories, sizeof stories / sizeof stories[0]);
+}
 
 static void test_waiting__forward_only_keeps_what_comes_next(void **state)
 {
@@ -495,6 +666,8 @@ static void test_waiting__forward_only_keeps_what_comes_next(void **state)
         {MANUAL, "forward, ask web:9fc0a1b+stable, ask web:0a1b2c3+stable, go 1, run",
          "TAG_MOVED, committed"},
         /* A set keeps all its images or none. */
+        {MANUAL, "forward, ask api:1.0.0+a web:1.0.0, again api:1.0.0 web:1.0.0, go 0, run",
+         "committed, TAG_MOVED"},
         {MANUAL,
          "forward, ask api:1.0.0 web:1.0.0+stable, ask api:1.0.0 web:1.0.1+stable, go 0, go 1",
          "committed, committed"},
@@ -508,6 +681,10 @@ static void test_waiting__forward_only_keeps_what_comes_next(void **state)
          "web:1.0.1+stable, web:1.0.0+stable"},
         {PENDING, "forward, ask web:1.0.0+stable, ask web:1.0.1+stable",
          "SUPERSEDED, web:1.0.1+stable"},
+        {PENDING, "forward, test web:1.0.0, ask api:0.1.0 web:1.0.1+stable, again web:1.0.0+stable",
+         "api:0.1.0 web:1.0.1+stable, web:1.0.0+stable"},
+        {PENDING, "forward, ask api:1.0.0, ask web:1.0.0+stable, ask web:1.0.1+stable",
+         "api:1.0.0, SUPERSEDED, web:1.0.1+stable"},
         {PENDING,
          TWO_IDS "ask web:1b2c3d4+stable, remote web:9fc0a1b+stable, again web:9fc0a1b+stable, run",
          "committed, committed, web:1b2c3d4+stable, WAS_REPLACED, WAS_REPLACED"},
@@ -527,6 +704,31 @@ static void test_waiting__auto_leaves_out_what_is_withdrawn(void **state)
         {MANUAL, "ship web:2.0.0, ship web:1.1.0, drop prod web:1.1.0, remote web:1.1.0/latest",
          "committed, committed", 1},
         {MANUAL, "test web:2.0.0, test web:1.1.0, drop test web:1.1.0, remote web:1.1.0", "", 1},
+        {MANUAL,
+         "test web:2.0.0, test api:1.0.0 web:1.1.0, drop test web:1.1.0, remote api:1.0.0 "
+         "web:1.1.0",
+         "", 1},
+    };
+
+    (void)state;
+    check_stories(SHOP_LEVEL_OWN, stories, sizeof stories / sizeof stories[0]);
+}
+
+#define BACKPORTS  "ship api:2.0.0 web:2.0.0, ship api:1.1.0 web:1.1.0, "
+#define THEIR_TAGS BACKPORTS "ask api:1.1.0+a web:1.1.0+a, "
+
+static void test_waiting__one_withdrawn_image_stops_its_set(void **state)
+{
+    static const struct story stories[] = {
+        {MANUAL, THEIR_TAGS "ok 2, try 2", "committed, committed, committed"},
+        {MANUAL, THEIR_TAGS "drop prod api:1.1.0, ok 2, try 2",
+         "committed, committed, RELEASE_CHANGED"},
+        {MANUAL, THEIR_TAGS "drop prod web:1.1.0, ok 2, try 2",
+         "committed, committed, RELEASE_CHANGED"},
+        {MANUAL, THEIR_TAGS "drop test api:1.1.0, ok 2, try 2",
+         "committed, committed, api:1.1.0+a web:1.1.0+a"},
+        {MANUAL, THEIR_TAGS "drop test web:1.1.0, ok 2, try 2",
+         "committed, committed, api:1.1.0+a web:1.1.0+a"},
     };
 
     (void)state;
@@ -545,6 +747,8 @@ static void test_waiting__only_overtaken_promotions_end(void **state)
         {MANUAL, "ask api:1.0.0 web:1.0.0, ship api:1.0.1, ship web:1.0.1, days 7, run",
          "OVERTAKEN, committed, committed"},
         {MANUAL, "ask api:1.0.0 web:1.0.0, ship web:1.0.1, days 400, run",
+         "api:1.0.0 web:1.0.0, committed"},
+        {MANUAL, "ask api:1.0.0 web:1.0.0, ship api:1.0.1, days 400, run",
          "api:1.0.0 web:1.0.0, committed"},
         {MANUAL, "ask web:1.0.1, ask web:1.0.2, days 400, run", "web:1.0.1, web:1.0.2"},
         {MANUAL, "ask web:1.0.1-alpine, ship web:1.0.2, days 400, run",
@@ -565,6 +769,8 @@ static void test_waiting__only_overtaken_promotions_end(void **state)
         {MANUAL, "test web:2.0.0, ask web:1.1.0, days 7, drop test web:1.1.0, days 6, run",
          "web:1.1.0"},
         {MANUAL, "test web:2.0.0, ask web:1.1.0, drop test web:1.1.0, days 7, run", "OVERTAKEN"},
+        {MANUAL, BACKPORTS "drop prod web:1.1.0, back web:1.1.0, days 400, run",
+         "committed, committed, web:1.1.0"},
     };
 
     (void)state;
@@ -702,11 +908,18 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_waiting__a_later_tag_joins_or_follows_up),
+        cmocka_unit_test(test_waiting__a_request_joins_only_a_promotion_that_can_take_all_of_it),
         cmocka_unit_test(test_waiting__an_index_rests_and_brings_all_its_tags),
         cmocka_unit_test(test_waiting__a_commit_removes_only_what_it_replaces),
+        cmocka_unit_test(test_waiting__the_audit_trail_has_each_tag_that_is_left_out),
         cmocka_unit_test(test_waiting__ready_ones_commit_in_order),
+        cmocka_unit_test(test_waiting__every_image_of_a_set_counts_for_the_order),
+        cmocka_unit_test(test_waiting__only_a_promotion_that_can_commit_holds_up_another),
+        cmocka_unit_test(test_waiting__of_many_that_are_ready_only_the_best_commits),
+        cmocka_unit_test(test_waiting__a_request_ends_others_by_any_of_its_images),
         cmocka_unit_test(test_waiting__forward_only_keeps_what_comes_next),
         cmocka_unit_test(test_waiting__auto_leaves_out_what_is_withdrawn),
+        cmocka_unit_test(test_waiting__one_withdrawn_image_stops_its_set),
         cmocka_unit_test(test_waiting__only_overtaken_promotions_end),
         cmocka_unit_test(test_waiting__level_8_keeps_its_results),
         cmocka_unit_test(test_waiting__no_automatic_item_is_dropped_without_a_successor),
