@@ -39,19 +39,24 @@ static bool compete(const struct promotion *a, const struct promotion *b)
     return false;
 }
 
-static bool may_pass(const struct promotion *later, const struct promotion *older)
+static bool has_target(const struct promotion *promotion, struct bytes repository)
 {
-    for (size_t i = 0; i < older->n_items; i++) {
-        size_t k = 0;
-
-        while (k < later->n_items && !bytes_equal(later->items[k].target, older->items[i].target)) {
-            k++;
+    for (size_t i = 0; i < promotion->n_items; i++) {
+        if (bytes_equal(promotion->items[i].target, repository)) {
+            return true;
         }
-        if (k == later->n_items) {
+    }
+    return false;
+}
+
+static bool covers_all_targets(const struct promotion *promotion, const struct promotion *other)
+{
+    for (size_t i = 0; i < other->n_items; i++) {
+        if (!has_target(promotion, other->items[i].target)) {
             return false;
         }
     }
-    return !promotion_is(older, KIND_ROLLBACK);
+    return true;
 }
 
 /* Where they compete, does a have a higher version than b, and nowhere a lower one? */
@@ -80,14 +85,40 @@ static bool has_higher_version(const struct order *order, const struct promotion
     return has_higher && !has_lower;
 }
 
+/* The one that commits first supersedes the other. The later request is usually what people want
+ * now, so it goes first unless something would be lost with the older one. */
+static bool later_goes_first(const struct order *order, const struct promotion *later,
+                             const struct promotion *older)
+{
+    /* A rollback takes a bad release out, and must not be lost to a request that came after it. */
+    if (promotion_is(older, KIND_ROLLBACK)) {
+        return false;
+    }
+    /* A repository that only the older request has would get no image at all. */
+    if (!covers_all_targets(later, older)) {
+        return false;
+    }
+    /* A later request for a lower version is probably an old job that ran again. */
+    return !has_higher_version(order, older, later);
+}
+
+/* The ids decide between requests of the same millisecond, so that one is always the later. */
+static bool is_requested_later(const struct promotion *a, const struct promotion *b)
+{
+    if (a->created_ms != b->created_ms) {
+        return a->created_ms > b->created_ms;
+    }
+    return bytes_compare(a->id, b->id) > 0;
+}
+
+/* Of two different promotions, exactly one goes before the other. */
 static bool goes_before(const struct order *order, const struct promotion *a,
                         const struct promotion *b)
 {
-    bool is_a_later = a->created_ms != b->created_ms ? a->created_ms > b->created_ms
-                                                     : bytes_compare(a->id, b->id) > 0;
-    const struct promotion *later = is_a_later ? a : b, *older = is_a_later ? b : a;
-
-    return is_a_later == (may_pass(later, older) && !has_higher_version(order, older, later));
+    if (is_requested_later(a, b)) {
+        return later_goes_first(order, a, b);
+    }
+    return !later_goes_first(order, b, a);
 }
 
 /* --- the rivals of a promotion ---------------------------------------------------------------- */
@@ -217,21 +248,77 @@ static bool find_predecessor(const struct order *order, const struct promotion *
 
 /* --- the order -------------------------------------------------------------------------------- */
 
-/* The rule can go in a cycle: 1.1.2 goes before 1.1.1, which goes before an earlier variant, which
- * goes before the still earlier 1.1.2. Each member of a cycle finds the same cycle, and the one
- * with the highest id goes first. The last id of the chain is the one that may repeat. Returns the
- * place of that member, or n if there is no cycle. */
-static size_t break_cycle(char chain[][PROMOTION_ID_SIZE + 1], size_t n)
-{
-    size_t start = 0, first = n - 1;
+/* Promotions that each wait for the next. It begins with the one that is being evaluated. */
+struct chain {
+    char ids[CHAIN_MAX][PROMOTION_ID_SIZE + 1];
+    size_t n;
+    const struct promotion *last;
+    struct promotion loaded; /* Holds the last one, unless that is the first. */
+};
 
-    while (strcmp(chain[start], chain[n - 1]) != 0) {
-        start++;
+static void append(struct chain *chain, const struct promotion *promotion)
+{
+    snprintf(chain->ids[chain->n++], sizeof chain->ids[0], BYTES_FMT, BYTES_ARG(promotion->id));
+    chain->last = promotion;
+}
+
+/* Returns false if the last promotion of the chain waits for no other. */
+static bool append_predecessor(const struct order *order, struct chain *chain)
+{
+    struct promotion predecessor;
+
+    if (!find_predecessor(order, chain->last, &predecessor)) {
+        return false;
     }
-    for (size_t i = start; i < n; i++) {
-        first = strcmp(chain[i], chain[first]) > 0 ? i : first;
+    promotion_destroy(&chain->loaded);
+    chain->loaded = predecessor;
+    append(chain, &chain->loaded);
+    return true;
+}
+
+/* The rule can go in a cycle: 1.1.2 goes before 1.1.1, which goes before an earlier variant, which
+ * goes before the still earlier 1.1.2. Returns true, with its earlier place, if the last promotion
+ * was in the chain before. */
+static bool find_cycle(const struct chain *chain, size_t *start)
+{
+    for (size_t i = 0; i < chain->n - 1; i++) {
+        if (bytes_equal_string(chain->last->id, chain->ids[i])) {
+            *start = i;
+            return true;
+        }
     }
-    return start < n - 1 ? first : n;
+    return false;
+}
+
+/* Each member of a cycle enters it at another place, but all must choose the same one to go first.
+ * So they take the highest id. Promotions before the start only wait for the cycle. */
+static const char *break_cycle(const struct chain *chain, size_t start)
+{
+    const char *highest = chain->ids[start];
+
+    for (size_t i = start + 1; i < chain->n; i++) {
+        if (strcmp(chain->ids[i], highest) > 0) {
+            highest = chain->ids[i];
+        }
+    }
+    return highest;
+}
+
+/* Returns the id of the promotion that commits first, which is borrowed from the chain. */
+static const char *follow_chain(const struct order *order, struct chain *chain)
+{
+    size_t start;
+
+    while (chain->n < CHAIN_MAX) {
+        if (!append_predecessor(order, chain)) {
+            return chain->ids[chain->n - 1];
+        }
+        if (find_cycle(chain, &start)) {
+            return break_cycle(chain, start);
+        }
+    }
+    /* This may be part of a longer cycle, whose members would wait for each other for ever. */
+    return chain->ids[0];
 }
 
 bool commit_order_find_first(struct catalog_txn *txn, const struct stage *stage,
@@ -239,27 +326,13 @@ bool commit_order_find_first(struct catalog_txn *txn, const struct stage *stage,
                              void *data, char out[PROMOTION_ID_SIZE + 1])
 {
     const struct order order = {txn, stage, is_ready, data};
-    char chain[CHAIN_MAX][PROMOTION_ID_SIZE + 1];
-    struct promotion last = {0}, next;
-    size_t n = 1, first = 1;
+    struct chain chain = {.n = 0};
 
     if (catalog_level(txn) < LEVEL_9 || stage->from == NULL) {
         return false;
     }
-    snprintf(chain[0], sizeof chain[0], BYTES_FMT, BYTES_ARG(promotion->id));
-    while (first == n) {
-        if (n == CHAIN_MAX) {
-            first = 0;
-        } else if (!find_predecessor(&order, n == 1 ? promotion : &last, &next)) {
-            first = n - 1;
-        } else {
-            promotion_destroy(&last);
-            last = next;
-            snprintf(chain[n++], sizeof chain[0], BYTES_FMT, BYTES_ARG(last.id));
-            first = break_cycle(chain, n);
-        }
-    }
-    promotion_destroy(&last);
-    memcpy(out, chain[first], sizeof chain[0]);
+    append(&chain, promotion);
+    memcpy(out, follow_chain(&order, &chain), sizeof chain.ids[0]);
+    promotion_destroy(&chain.loaded);
     return !bytes_equal_string(promotion->id, out);
 }
