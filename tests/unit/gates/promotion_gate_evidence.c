@@ -6,14 +6,10 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "promotion/evaluation/webhook.h"
-#include "promotion/evidence/signature.h"
 #include "promotion/gates/gate_kinds.h"
-#include "promotion/record/drill_result.h"
-#include "promotion/record/signing_key.h"
-#include "promotion/record/statuses.h"
 #include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/origins.h"
+#include "tests/lib/gate_fixture.h"
 #include "tests/lib/registry_scan_fixture.h"
 
 #define WEB "dev/shop/web"
@@ -261,12 +257,8 @@ static void answers_unreadable(struct trial *trial)
 static void report_check(struct trial *trial, const char *context)
 {
     struct digest subject = image(trial);
-    struct buffer command = fixture_command();
-    struct command_id id = fixture_id(&trial->fixture);
 
-    command_status_put_in(&command, &id, text_of("eve"), BYTES_NONE, &subject, text_of(context),
-                          STATUS_SUCCESS, text_of(""), text_of(""), 0);
-    assert_int_equal(fixture_apply(&trial->fixture, &command), OK);
+    shop_report_check(&trial->fixture, "eve", &subject, context, STATUS_SUCCESS);
 }
 
 static void checked_in_part(struct trial *trial)
@@ -282,19 +274,9 @@ static void checked(struct trial *trial)
 
 static void hook_answers(struct trial *trial, enum webhook_answer_state state)
 {
-    char memory[PROMOTION_ID_SIZE + 1];
-    struct buffer command = fixture_command();
-    struct promotion promotion;
-    struct command_id id;
-
     bare(trial);
     request(trial);
-    promotion = shop_load(&trial->fixture, "A");
-    id = fixture_id(&trial->fixture);
-    command_webhook_answer(&command, &id, text_of("caisson"), shop_id("A", memory), text_of("g"),
-                           &promotion.plan_hash, state, text_of("text"));
-    promotion_destroy(&promotion);
-    assert_int_equal(fixture_apply(&trial->fixture, &command), OK);
+    shop_answer_webhook(&trial->fixture, "A", "g", state);
 }
 
 static void hook_approved(struct trial *trial)
@@ -461,27 +443,7 @@ static void on_two_of_three(struct trial *trial)
 
 static void drilled_as(struct trial *trial, const char *kind, const char *other, bool is_proven)
 {
-    uint8_t key[SIGNATURE_KEY_SIZE], public_key[SIGNATURE_KEY_SIZE], signature[SIGNATURE_SIZE];
-    struct command_id id = fixture_id(&trial->fixture);
-    struct buffer command = fixture_command();
-    char document[512], memory[PROMOTION_ID_SIZE + 1];
-
-    signature_make_key(key, public_key);
-    command_signing_key_put(&command, &id, text_of("node/1"), bytes_of(key, sizeof key),
-                            bytes_of(public_key, sizeof public_key));
-    assert_int_equal(fixture_apply(&trial->fixture, &command), OK);
-    snprintf(document, sizeof document,
-             "{\"cluster\":\"0123456789abcdef0123456789abcdef\",%s\"passed\":true,\"lost\":0,"
-             "\"stale\":0,\"not_linearizable\":0,\"steps\":["
-             "{\"kind\":\"%s\",\"read_gap_ms\":1,\"write_gap_ms\":1},"
-             "{\"kind\":\"%s\",\"read_gap_ms\":1,\"write_gap_ms\":1}]}",
-             is_proven ? "\"proven\":true," : "", kind, other);
-    signature_sign(key, text_of(document), signature);
-    command = fixture_command();
-    id = fixture_id(&trial->fixture);
-    command_drill_result(&command, &id, text_of("admin"), shop_id("D", memory), text_of(document),
-                         bytes_of(signature, sizeof signature));
-    assert_int_equal(fixture_apply(&trial->fixture, &command), OK);
+    shop_record_drill(&trial->fixture, kind, other, is_proven);
     bare(trial);
 }
 

@@ -10,7 +10,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
-#include "tests/lib/promotion_fixture.h"
+#include "tests/lib/gate_fixture.h"
 
 /* Exemptions from freezes, and release lines. */
 
@@ -32,18 +32,13 @@ static void request(struct catalog_fixture *fixture, const char *name, const cha
 /* A freeze of everything, or the quarantine of the image with this tag. */
 static void put_hold(struct catalog_fixture *fixture, const char *name, const char *tag)
 {
-    char memory[PROMOTION_ID_SIZE + 1];
-    struct buffer command = fixture_command();
-    struct command_id id = fixture_id(fixture);
-    struct hold hold = {
-        .id = shop_id(name, memory), .kind = HOLD_FREEZE, .reason = text_of("holidays")};
+    struct hold hold = {.kind = HOLD_FREEZE, .reason = text_of("holidays")};
 
     if (tag != NULL) {
         hold.kind = HOLD_QUARANTINE;
         assert_int_equal(shop_tag(fixture, "dev/shop/web", tag, &hold.digest), OK);
     }
-    command_hold_put(&command, &id, text_of("admin"), &hold);
-    assert_int_equal(fixture_apply(fixture, &command), OK);
+    assert_int_equal(shop_put_hold(fixture, name, hold), OK);
 }
 
 /* The promotion "A" of 1.0, which the freeze "F" stops. */
@@ -57,15 +52,7 @@ static void open_frozen(struct catalog_fixture *fixture, const char *document)
 static struct shop_result give(struct catalog_fixture *fixture, const char *actor,
                                const char *gates, bool is_for_freezes)
 {
-    struct promotion promotion = shop_load(fixture, "A");
-    struct buffer command = fixture_command();
-    struct command_id id = fixture_id(fixture);
-
-    (is_for_freezes ? command_promotion_exempt : command_promotion_override)(
-        &command, &id, text_of(actor), promotion.id, text_of(gates), text_of("INC-7"), 0,
-        &promotion.plan_hash);
-    promotion_destroy(&promotion);
-    return shop_result_of(fixture, &command);
+    return (is_for_freezes ? shop_exempt : shop_override)(fixture, actor, "A", gates, 0);
 }
 
 static void exempt(struct catalog_fixture *fixture, const char *actor)
@@ -133,31 +120,13 @@ static void test_exemption__passes_no_quarantine_behind_the_freeze(void **state)
 /* Release two images as "latest", and roll the second back. */
 static void roll_back(struct catalog_fixture *fixture)
 {
-    struct promotion_request_item item = {
-        .source = text_of("prod/shop/web"),
-        .root = fixture_image(fixture, "dev/shop/web", "good", "latest"),
-        .tags = {text_of("latest")},
-        .n_tags = 1};
-    const struct promotion_request rollback = {.pipeline = text_of("shop"),
-                                               .to = text_of("prod"),
-                                               .reason = text_of("broken"),
-                                               .kind = KIND_ROLLBACK,
-                                               .items = &item,
-                                               .n_items = 1};
-    char memory[PROMOTION_ID_SIZE + 1];
-    struct buffer command = fixture_command();
-    struct command_id id;
-
+    (void)fixture_image(fixture, "dev/shop/web", "good", "latest");
     assert_int_equal(shop_create(fixture, "G", "prod", "dev/shop/web", "latest").status, OK);
     assert_int_equal(shop_commit(fixture, "G").status, OK);
     (void)fixture_image(fixture, "dev/shop/web", "bad", "latest");
     assert_int_equal(shop_create(fixture, "B", "prod", "dev/shop/web", "latest").status, OK);
     assert_int_equal(shop_commit(fixture, "B").status, OK);
-    id = fixture_id(fixture);
-    command_promotion_create(&command, &id, text_of("ci"), shop_id("R", memory), &rollback,
-                             text_of(""), &item.root);
-    assert_int_equal(shop_result_of(fixture, &command).status, OK);
-    assert_int_equal(shop_commit(fixture, "R").status, OK);
+    shop_restore_latest(fixture, "ci", "R", "prod/shop/web", "good", ROLLBACK_HOLDS_STAGE);
 }
 
 static void test_exemption__passes_no_hold_after_a_rollback(void **state)
