@@ -1,7 +1,12 @@
-/* The advice on who can approve agrees with what happens when people really approve. */
+/* Who can approve: the advice and the warnings agree with what happens when people really approve.
+ */
 
 #include "base/json.h"
 #include "promotion/evaluation/evaluate.h"
+#include "promotion/gates/approvals.h"
+#include "promotion/gates/gate_kind.h"
+#include "promotion/pipelines/policy_load.h"
+#include "promotion/views/shortfalls.h"
 #include "promotion/views/view.h"
 #include "store/catalog/access/groups.h"
 #include "store/catalog/access/mappings.h"
@@ -274,6 +279,7 @@ static void test_approvers__who_are_unknown_are_not_called_nobody(void **state)
     const char *members[101] = {NULL};
     char names[100][8];
     struct command_id id;
+    json_t *gate;
 
     (void)state;
     open_shop(&fixture);
@@ -290,7 +296,337 @@ static void test_approvers__who_are_unknown_are_not_called_nobody(void **state)
     }
     put_group(&fixture, "large", members, NULL);
     expect_advice(&fixture, cases, COUNT(cases));
+    /* An account that does not exist yet is not named among those who can approve. */
+    request(&fixture, GATE("\"rules\":[{\"users\":[\"newcomer\",\"bob\"]}]"), "ci", "N");
+    gate = look(&fixture, "N", true);
+    assert_true(is_named(gate, "bob"));
+    assert_false(is_named(gate, "newcomer"));
+    json_decref(gate);
     fixture_end(&fixture);
+}
+
+/* --- giving an approval ----------------------------------------------------------------------- */
+
+#define SOAK              "\"type\":\"soak\",\"min\":\"24h\""
+#define TWO_GATES(a, b)   "\"id\":\"a\"," a "},{\"id\":\"b\"," b
+#define RULES(rules)      "\"type\":\"approvals\",\"rules\":[" rules "]"
+#define ONLY(gate)        "\"id\":\"review\"," gate
+#define ALICE             RULE("\"alice\"")
+#define BOB               RULE("\"bob\"")
+#define ALICE_OR_BOB      RULE("\"alice\",\"bob\"")
+#define MANAGERS          "{\"group\":\"managers\"}"
+#define DISTINCT(setting) ",\"distinct\":" setting
+
+static int setup(void **state)
+{
+    *state = memory_zero(sizeof(struct catalog_fixture));
+    open_shop(*state);
+    return 0;
+}
+
+#define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, setup, shop_teardown)
+
+/* Requests a promotion by ci, under a new name. The name is in static storage. */
+static const char *request_anew(struct catalog_fixture *fixture, const char *gates)
+{
+    static char name[24];
+
+    snprintf(name, sizeof name, "P%05uX", (unsigned)fixture->index);
+    request(fixture, gates, "ci", name);
+    return name;
+}
+
+static void test_approval__is_accepted_only_from_a_person_whom_a_gate_wants(void **state)
+{
+    static const struct {
+        const char *name, *gates, *actor;
+        bool is_approval;
+        enum error status;
+    } cases[] = {
+        {"a robot", ONLY(RULES("{\"min\":1}")), "bot", true, ERROR_NOT_ELIGIBLE},
+        {"a robot that rejects", ONLY(RULES("{\"min\":1}")), "bot", false, ERROR_NOT_ELIGIBLE},
+        {"its person", ONLY(RULES("{\"min\":1}")), "dave", true, OK},
+        {"no gate of approvals", ONLY(SOAK), "bob", true, ERROR_NOT_ELIGIBLE},
+        {"a rejection needs no such gate", ONLY(SOAK), "bob", false, OK},
+        {"the first gate", TWO_GATES(RULES(BOB), RULES(ALICE)), "bob", true, OK},
+        {"the last gate", TWO_GATES(RULES(ALICE), RULES(BOB)), "bob", true, OK},
+        {"the last part", ANY_OF(RULES(ALICE), RULES(BOB)), "bob", true, OK},
+        {"neither gate", TWO_GATES(RULES(ALICE), RULES(BOB)), "carol", true, ERROR_NOT_ELIGIBLE},
+    };
+    struct catalog_fixture *fixture = *state;
+
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        const char *name = request_anew(fixture, cases[i].gates);
+        struct shop_result result =
+            shop_decide(fixture, cases[i].actor, name, cases[i].is_approval);
+
+        if (result.status != cases[i].status) {
+            fail_msg("%s: %s", cases[i].name, result.text);
+        }
+    }
+}
+
+/* A promotion with its stage, in a transaction. */
+struct reading {
+    struct catalog_txn txn;
+    struct promotion promotion;
+    struct pipeline *pipeline;
+    const struct stage *stage;
+};
+
+static void begin_reading(struct catalog_fixture *fixture, const char *name, struct reading *out)
+{
+    out->promotion = shop_load(fixture, name);
+    catalog_read(fixture->catalog, &out->txn);
+    assert_int_equal(policy_load(&out->txn, text_of("shop"), &out->pipeline, NULL), OK);
+    out->stage = pipeline_stage(out->pipeline, text_of("prod"));
+}
+
+static void end_reading(struct reading *reading)
+{
+    pipeline_release(reading->pipeline);
+    catalog_read_end(&reading->txn);
+    promotion_destroy(&reading->promotion);
+}
+
+/* A withdrawal has only items that leave the stage. */
+static void test_approval__needs_the_permission_for_what_leaves_a_stage(void **state)
+{
+    static const struct {
+        const char *first, *last;
+        bool may_approve;
+    } cases[] = {{"prod/shop/api", "prod/shop/web", true},
+                 {"other/api", "prod/shop/web", false},
+                 {"prod/shop/api", "other/web", false}};
+    struct catalog_fixture *fixture = *state;
+    struct catalog_txn txn;
+
+    catalog_read(fixture->catalog, &txn);
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        struct promotion_item items[] = {{.target = text_of(cases[i].first)},
+                                         {.target = text_of(cases[i].last)}};
+
+        for (size_t n_leaving = 1; n_leaving <= 2; n_leaving++) {
+            struct promotion rollback = {
+                .items = items, .n_items = 2 - n_leaving, .n_leaving = n_leaving};
+
+            assert_int_equal(gates_may_approve(&txn, &rollback, text_of("alice"), UINT64_MAX),
+                             cases[i].may_approve);
+        }
+    }
+    catalog_read_end(&txn);
+}
+
+#define EXPIRING RULES(BOB) ",\"expire\":\"2h\""
+
+static void test_approval__is_worth_renewing_after_half_of_its_life_at_any_gate(void **state)
+{
+    static const struct {
+        const char *gates;
+        bool expires;
+    } cases[] = {
+        {TWO_GATES(EXPIRING, SOAK), true},
+        {TWO_GATES(SOAK, EXPIRING), true},
+        {ANY_OF(EXPIRING, SOAK), true},
+        {"\"id\":\"first\"," SOAK "},{" ANY_OF(SOAK, EXPIRING), true},
+        {TWO_GATES(SOAK, RULES(BOB)), false},
+    };
+    struct catalog_fixture *fixture = *state;
+
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        const char *name = request_anew(fixture, cases[i].gates);
+        struct reading reading;
+
+        assert_int_equal(shop_decide(fixture, "bob", name, true).status, OK);
+        begin_reading(fixture, name, &reading);
+        for (uint64_t age_ms = HOUR_MS - 1; age_ms <= HOUR_MS; age_ms++) {
+            if (approvals_want_renewal(&reading.txn, reading.stage, &reading.promotion,
+                                       &reading.promotion.approvals[0],
+                                       fixture->time_ms + age_ms) !=
+                (cases[i].expires && age_ms == HOUR_MS)) {
+                fail_msg("%s after %u ms", cases[i].gates, (unsigned)age_ms);
+            }
+        }
+        end_reading(&reading);
+    }
+}
+
+/* The last approval of an earlier plan tells which change made the approvals void. */
+static void test_approvals__that_are_void_are_explained_by_the_change_after_the_last(void **state)
+{
+    static const char gate[] = GATE("\"rules\":[{\"min\":3}]");
+    struct catalog_fixture *fixture = *state;
+    struct digest image = digest_of_text("A"), attached;
+
+    request(fixture, gate, "ci", "A");
+    assert_int_equal(shop_decide(fixture, "alice", "A", true).status, OK);
+    (void)request_anew(fixture, GATE("\"rules\":[{\"min\":4}]"));
+    assert_string_equal(shop_commit(fixture, "A").code, "POLICY_CHANGED");
+    assert_non_null(strstr(shop_commit(fixture, "A").text, "admin")); /* Who changed it. */
+    assert_int_equal(shop_decide(fixture, "bob", "A", true).status, OK);
+    assert_int_equal(shop_attach(fixture, "dev/shop/web", "late", &image, &attached), OK);
+    assert_string_equal(shop_commit(fixture, "A").code, "CLOSURE_CHANGED");
+    assert_string_equal(shop_commit(fixture, "A").code, "APPROVALS_MISSING");
+    assert_null(strstr(shop_commit(fixture, "A").text, "admin"));
+}
+
+static void test_approvals__that_are_distinct_are_counted_once_in_the_record(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    const char *name = request_anew(fixture, ONLY(RULES(ALICE_OR_BOB "," ALICE)) DISTINCT("true"));
+    json_t *gate;
+
+    assert_int_equal(shop_decide(fixture, "alice", name, true).status, OK);
+    assert_int_equal(shop_decide(fixture, "bob", name, true).status, OK);
+    gate = look(fixture, name, true);
+    assert_non_null(strstr(json_member_string(gate, "detail"), "2 approvals"));
+    json_decref(gate);
+}
+
+/* --- advice and warnings ---------------------------------------------------------------------- */
+
+static void test_approvers__of_a_rule_that_is_met_are_not_asked(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    const char *name =
+        request_anew(fixture, ONLY(RULES(ALICE_OR_BOB "," RULE(RELEASE) "," RULE("\"dave\""))));
+    json_t *gate;
+
+    assert_int_equal(shop_decide(fixture, "alice", name, true).status, OK);
+    gate = look(fixture, name, false);
+    assert_int_equal(json_array_size(json_object_get(gate, "people")), 1);
+    assert_true(is_named(gate, "dave"));
+    json_decref(gate);
+}
+
+static void test_awaited__are_those_of_the_first_gate_of_approvals_in_an_any_gate(void **state)
+{
+    static const char *const gates[] = {ANY_OF(RULES(BOB), SOAK), ANY_OF(SOAK, RULES(BOB)),
+                                        ANY_OF(RULES(BOB), RULES(ALICE))};
+    struct catalog_fixture *fixture = *state;
+
+    for (size_t i = 0; i < COUNT(gates); i++) {
+        json_t *names = json_array();
+        struct reading reading;
+
+        begin_reading(fixture, request_anew(fixture, gates[i]), &reading);
+        approvals_name_awaited(&(struct gate_input){&reading.txn, reading.stage,
+                                                    reading.stage->gates, &reading.promotion,
+                                                    fixture->time_ms},
+                               names);
+        end_reading(&reading);
+        assert_int_equal(json_array_size(names), 1);
+        assert_true(json_list_has(names, text_of("bob")));
+        json_decref(names);
+    }
+}
+
+/* bob is in the cluster group "managers", but not in the pipeline's group of that name. */
+static void test_groups__of_the_same_name_are_pointed_out_in_any_place(void **state)
+{
+    static const struct {
+        const char *gates, *actor;
+        bool is_confused;
+    } cases[] = {
+        {ONLY(RULES(MANAGERS "," ALICE)), "bob", true},
+        {ONLY(RULES(ALICE "," MANAGERS)), "bob", true},
+        {TWO_GATES(RULES(MANAGERS), SOAK), "bob", true},
+        {TWO_GATES(SOAK, RULES(MANAGERS)), "bob", true},
+        {ANY_OF(RULES(MANAGERS), SOAK), "bob", true},
+        {ANY_OF(SOAK, RULES(MANAGERS)), "bob", true},
+        {ONLY(RULES(MANAGERS)), "dave", false},
+        {ONLY(RULES(ALICE)), "bob", false},
+    };
+    struct catalog_fixture *fixture = *state;
+
+    put_group(fixture, "managers", (const char *[]){"bob", NULL}, NULL);
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        struct reason why = {""};
+        struct reading reading;
+
+        begin_reading(fixture, request_anew(fixture, cases[i].gates), &reading);
+        approvals_explain_groups(&reading.txn, reading.stage, text_of(cases[i].actor), &why);
+        end_reading(&reading);
+        if (cases[i].is_confused ? strstr(why.text, "group:managers") == NULL
+                                 : why.text[0] != '\0') {
+            fail_msg("%s for %s: %s", cases[i].gates, cases[i].actor, why.text);
+        }
+    }
+}
+
+/* The first gate of each case is compared with the last, which may be the same. */
+static void test_rules__that_one_person_may_meet_together_are_found(void **state)
+{
+    static const struct {
+        const char *gates;
+        bool may_count_twice;
+    } cases[] = {
+        {ONLY(RULES(ALICE_OR_BOB)), false},
+        {ONLY(RULES(ALICE "," BOB)), false},
+        {ONLY(RULES(ALICE "," ALICE_OR_BOB)), true},
+        {ONLY(RULES(RULE("\"dave\"") "," ALICE "," ALICE_OR_BOB)), true},
+        {ONLY(RULES(ALICE "," RULE(SRE))), true},
+        {ONLY(RULES(ALICE "," ALICE_OR_BOB)) DISTINCT("true"), false},
+        {ONLY(RULES(ALICE "," ALICE_OR_BOB)) DISTINCT("false"), false},
+        {TWO_GATES(RULES(ALICE), RULES(BOB)), false},
+        {TWO_GATES(RULES(ALICE "," BOB), RULES(BOB)), true},
+        {TWO_GATES(RULES(BOB), RULES(ALICE "," BOB)), true},
+        {TWO_GATES(RULES(BOB) DISTINCT("true"), RULES(BOB) DISTINCT("true")), true},
+        {TWO_GATES(RULES(BOB) DISTINCT("false"), RULES(BOB)), false},
+        {TWO_GATES(RULES(BOB), RULES(BOB) DISTINCT("false")), false},
+        {TWO_GATES(SOAK, RULES(BOB)), false},
+        {TWO_GATES(RULES(BOB), SOAK), false},
+    };
+    struct catalog_fixture *fixture = *state;
+
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        struct reading reading;
+        bool may;
+
+        begin_reading(fixture, request_anew(fixture, cases[i].gates), &reading);
+        may = approvals_may_count_twice(&reading.stage->gates[0],
+                                        &reading.stage->gates[reading.stage->n_gates - 1]);
+        end_reading(&reading);
+        if (may != cases[i].may_count_twice) {
+            fail_msg("%s", cases[i].gates);
+        }
+    }
+}
+
+static void test_shortfalls__name_a_gate_if_any_rule_lacks_people(void **state)
+{
+    static const struct {
+        const char *gates;
+        size_t n_shortfalls;
+    } cases[] = {
+        {ONLY(RULES(ALICE "," BOB)), 0},
+        {ONLY(RULES(RULE("\"eve\"") "," BOB)), 1},
+        {ONLY(RULES(BOB "," RULE("\"eve\""))), 1},
+        {ONLY(RULES(ALICE "," BOB)) DISTINCT("true"), 0},
+        /* The only member of sre who may approve is an account of alice. */
+        {ONLY(RULES(ALICE "," RULE(SRE))), 0},
+        {ONLY(RULES(ALICE "," RULE(SRE))) DISTINCT("true"), 1},
+        {ONLY(RULES(ALICE_OR_BOB "," RULE(SRE))) DISTINCT("true"), 0},
+        /* A rule that does not name its people may have enough of them. */
+        {ONLY(RULES(ALICE ",{\"min\":2}")) DISTINCT("true"), 0},
+    };
+    struct catalog_fixture *fixture = *state;
+
+    for (size_t i = 0; i < COUNT(cases); i++) {
+        struct catalog_txn txn;
+        json_t *shortfalls;
+        size_t n;
+
+        (void)request_anew(fixture, cases[i].gates);
+        catalog_read(fixture->catalog, &txn);
+        shortfalls = shortfalls_find(&txn);
+        catalog_read_end(&txn);
+        n = json_array_size(shortfalls);
+        json_decref(shortfalls);
+        if (n != cases[i].n_shortfalls) {
+            fail_msg("%s: %zu shortfalls", cases[i].gates, n);
+        }
+    }
 }
 
 int main(void)
@@ -299,6 +635,16 @@ int main(void)
         cmocka_unit_test(test_approvers__are_those_whose_approval_counts),
         cmocka_unit_test(test_approvers__are_named_in_the_advice),
         cmocka_unit_test(test_approvers__who_are_unknown_are_not_called_nobody),
+        SHOP_TEST(test_approval__is_accepted_only_from_a_person_whom_a_gate_wants),
+        SHOP_TEST(test_approval__needs_the_permission_for_what_leaves_a_stage),
+        SHOP_TEST(test_approval__is_worth_renewing_after_half_of_its_life_at_any_gate),
+        SHOP_TEST(test_approvals__that_are_void_are_explained_by_the_change_after_the_last),
+        SHOP_TEST(test_approvals__that_are_distinct_are_counted_once_in_the_record),
+        SHOP_TEST(test_approvers__of_a_rule_that_is_met_are_not_asked),
+        SHOP_TEST(test_awaited__are_those_of_the_first_gate_of_approvals_in_an_any_gate),
+        SHOP_TEST(test_groups__of_the_same_name_are_pointed_out_in_any_place),
+        SHOP_TEST(test_rules__that_one_person_may_meet_together_are_found),
+        SHOP_TEST(test_shortfalls__name_a_gate_if_any_rule_lacks_people),
     };
 
     return cmocka_run_group_tests_name("promotion/approvers", tests, NULL, NULL);

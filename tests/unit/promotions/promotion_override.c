@@ -10,7 +10,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
 #include "store/catalog/table.h"
-#include "tests/lib/promotion_fixture.h"
+#include "tests/lib/gate_fixture.h"
 
 /* Break-glass: two people, for the gates that they name, for a while, for one plan. */
 
@@ -23,20 +23,6 @@
     "{\"id\":\"e2e\",\"type\":\"status\",\"mandatory\":true,\"contexts\":[{\"name\":\"e2e\","      \
     "\"reporter\":\"ci\"}],\"mode\":\"warn\"}]" override "}]}"
 #define BY_TWO ",\"override\":{\"group\":\"sre\",\"min\":2,\"ttl\":\"2h\"}"
-
-static struct shop_result give(struct catalog_fixture *fixture, const char *actor, const char *name,
-                               const char *gates, uint64_t ttl_ms)
-{
-    char memory[PROMOTION_ID_SIZE + 1];
-    struct promotion promotion = shop_load(fixture, name);
-    struct buffer command = fixture_command();
-    struct command_id id = fixture_id(fixture);
-
-    command_promotion_override(&command, &id, text_of(actor), shop_id(name, memory), text_of(gates),
-                               text_of("INC-7"), ttl_ms, &promotion.plan_hash);
-    promotion_destroy(&promotion);
-    return shop_result_of(fixture, &command);
-}
 
 static void open_one(struct catalog_fixture *fixture, const char *name, const char *override)
 {
@@ -73,12 +59,12 @@ static void test_override__two_people_pass_the_gates_that_they_name(void **state
 
     open_one(fixture, "A", BY_TWO);
     assert_string_equal(shop_commit(fixture, "A").code, "IMAGE_TOO_LARGE");
-    assert_int_equal(give(fixture, "alice", "A", "soak,size", 0).status, OK);
-    assert_int_equal(give(fixture, "alice", "A", "soak,size", 0).status, OK);
+    assert_int_equal(shop_override(fixture, "alice", "A", "soak,size", 0).status, OK);
+    assert_int_equal(shop_override(fixture, "alice", "A", "soak,size", 0).status, OK);
     assert_string_equal(shop_commit(fixture, "A").code, "IMAGE_TOO_LARGE");
-    assert_int_equal(give(fixture, "bob", "A", "size", 0).status, OK);
+    assert_int_equal(shop_override(fixture, "bob", "A", "size", 0).status, OK);
     assert_string_equal(shop_commit(fixture, "A").code, "SOAK_TOO_SHORT");
-    assert_int_equal(give(fixture, "carol", "A", "soak", 0).status, OK);
+    assert_int_equal(shop_override(fixture, "carol", "A", "soak", 0).status, OK);
     assert_int_equal(shop_commit(fixture, "A").status, OK);
     promotion = shop_load(fixture, "A");
     assert_int_equal(promotion.state, PROMOTION_COMMITTED);
@@ -95,10 +81,10 @@ static void test_override__two_accounts_are_one_person(void **state)
 
     open_one(fixture, "A", BY_TWO);
     shop_account(fixture, "bob", "prod/**", ACTION_PULL | ACTION_APPROVE, "alice");
-    assert_int_equal(give(fixture, "alice", "A", "soak,size", 0).status, OK);
-    assert_int_equal(give(fixture, "bob", "A", "soak,size", 0).status, OK);
+    assert_int_equal(shop_override(fixture, "alice", "A", "soak,size", 0).status, OK);
+    assert_int_equal(shop_override(fixture, "bob", "A", "soak,size", 0).status, OK);
     assert_string_equal(shop_commit(fixture, "A").code, "IMAGE_TOO_LARGE");
-    assert_int_equal(give(fixture, "carol", "A", "soak,size", 0).status, OK);
+    assert_int_equal(shop_override(fixture, "carol", "A", "soak,size", 0).status, OK);
     assert_int_equal(shop_commit(fixture, "A").status, OK);
 }
 
@@ -107,16 +93,17 @@ static void test_override__is_for_those_who_may_only(void **state)
     struct catalog_fixture *fixture = *state;
 
     open_one(fixture, "A", BY_TWO);
-    assert_int_equal(give(fixture, "dave", "A", "soak", 0).status, ERROR_NOT_ELIGIBLE);
-    assert_int_equal(give(fixture, "eve", "A", "soak", 0).status, ERROR_NOT_ELIGIBLE);
-    assert_int_equal(give(fixture, "alice", "A", "e2e", 0).status, ERROR_NOT_ELIGIBLE);
-    assert_int_equal(give(fixture, "alice", "A", "replicated", 0).status, ERROR_NOT_ELIGIBLE);
-    assert_int_equal(give(fixture, "alice", "A", "tags", 0).status, ERROR_NOT_ELIGIBLE);
-    assert_int_equal(give(fixture, "alice", "A", "", 0).error, ERROR_INVALID);
+    assert_int_equal(shop_override(fixture, "dave", "A", "soak", 0).status, ERROR_NOT_ELIGIBLE);
+    assert_int_equal(shop_override(fixture, "eve", "A", "soak", 0).status, ERROR_NOT_ELIGIBLE);
+    assert_int_equal(shop_override(fixture, "alice", "A", "e2e", 0).status, ERROR_NOT_ELIGIBLE);
+    assert_int_equal(shop_override(fixture, "alice", "A", "replicated", 0).status,
+                     ERROR_NOT_ELIGIBLE);
+    assert_int_equal(shop_override(fixture, "alice", "A", "tags", 0).status, ERROR_NOT_ELIGIBLE);
+    assert_int_equal(shop_override(fixture, "alice", "A", "", 0).error, ERROR_INVALID);
     check_audit(fixture, 0, 5, 0);
     /* Who lost the right since does not count. */
-    assert_int_equal(give(fixture, "alice", "A", "soak,size", 0).status, OK);
-    assert_int_equal(give(fixture, "bob", "A", "soak,size", 0).status, OK);
+    assert_int_equal(shop_override(fixture, "alice", "A", "soak,size", 0).status, OK);
+    assert_int_equal(shop_override(fixture, "bob", "A", "soak,size", 0).status, OK);
     shop_user(fixture, "bob", "prod/**", ACTION_PULL);
     assert_string_equal(shop_commit(fixture, "A").code, "IMAGE_TOO_LARGE");
 }
@@ -126,7 +113,7 @@ static void test_override__nobody_may_where_the_pipeline_does_not_say_who(void *
     struct catalog_fixture *fixture = *state;
 
     open_one(fixture, "A", "");
-    assert_int_equal(give(fixture, "alice", "A", "soak", 0).status, ERROR_NOT_ELIGIBLE);
+    assert_int_equal(shop_override(fixture, "alice", "A", "soak", 0).status, ERROR_NOT_ELIGIBLE);
 }
 
 static void test_override__ends_with_its_time_and_with_the_plan(void **state)
@@ -135,15 +122,15 @@ static void test_override__ends_with_its_time_and_with_the_plan(void **state)
     struct digest image = digest_of_text("web-1"), attached;
 
     open_one(fixture, "A", BY_TWO);
-    assert_int_equal(give(fixture, "alice", "A", "soak,size", HOUR_MS / 2).status, OK);
+    assert_int_equal(shop_override(fixture, "alice", "A", "soak,size", HOUR_MS / 2).status, OK);
     /* More than the stage allows is what it allows. */
-    assert_int_equal(give(fixture, "bob", "A", "soak,size", 9 * HOUR_MS).status, OK);
+    assert_int_equal(shop_override(fixture, "bob", "A", "soak,size", 9 * HOUR_MS).status, OK);
     fixture->time_ms += HOUR_MS / 2;
     assert_string_equal(shop_commit(fixture, "A").code, "IMAGE_TOO_LARGE");
-    assert_int_equal(give(fixture, "alice", "A", "soak,size", 0).status, OK);
+    assert_int_equal(shop_override(fixture, "alice", "A", "soak,size", 0).status, OK);
     fixture->time_ms += 3 * HOUR_MS / 2;
     assert_string_equal(shop_commit(fixture, "A").code, "IMAGE_TOO_LARGE");
-    assert_int_equal(give(fixture, "bob", "A", "soak,size", 0).status, OK);
+    assert_int_equal(shop_override(fixture, "bob", "A", "soak,size", 0).status, OK);
     assert_int_equal(shop_attach(fixture, "dev/shop/web", "late", &image, &attached), OK);
     assert_string_equal(shop_commit(fixture, "A").code, "CLOSURE_CHANGED");
     assert_string_equal(shop_commit(fixture, "A").code, "IMAGE_TOO_LARGE");
@@ -153,19 +140,12 @@ static void test_override__ends_with_its_time_and_with_the_plan(void **state)
 static void test_override__passes_no_freeze(void **state)
 {
     struct catalog_fixture *fixture = *state;
-    struct buffer command = fixture_command();
-    struct command_id id = fixture_id(fixture);
-    char memory[PROMOTION_ID_SIZE + 1];
-    struct hold hold = {.id = shop_id("H", memory),
-                        .kind = HOLD_FREEZE,
-                        .pipeline = text_of("shop"),
-                        .reason = text_of("incident")};
+    const struct hold hold = {.kind = HOLD_FREEZE, .pipeline = text_of("shop")};
 
     open_one(fixture, "A", BY_TWO);
-    command_hold_put(&command, &id, text_of("admin"), &hold);
-    assert_int_equal(fixture_apply(fixture, &command), OK);
-    assert_int_equal(give(fixture, "alice", "A", "soak,size", 0).status, OK);
-    assert_int_equal(give(fixture, "bob", "A", "soak,size", 0).status, OK);
+    assert_int_equal(shop_put_hold(fixture, "H", hold), OK);
+    assert_int_equal(shop_override(fixture, "alice", "A", "soak,size", 0).status, OK);
+    assert_int_equal(shop_override(fixture, "bob", "A", "soak,size", 0).status, OK);
     assert_string_equal(shop_commit(fixture, "A").code, "FROZEN");
 }
 
@@ -213,11 +193,11 @@ static void test_override__a_second_one_adds_to_the_first(void **state)
 
         shop_open_at(&fixture, cases[i].level);
         open_one(&fixture, "A", BY_TWO);
-        assert_int_equal(give(&fixture, "bob", "A", "soak,size", 0).status, OK);
-        assert_int_equal(give(&fixture, "alice", "A", cases[i].first, cases[i].first_ms).status,
-                         OK);
-        assert_int_equal(give(&fixture, "alice", "A", cases[i].second, cases[i].second_ms).status,
-                         OK);
+        assert_int_equal(shop_override(&fixture, "bob", "A", "soak,size", 0).status, OK);
+        assert_int_equal(
+            shop_override(&fixture, "alice", "A", cases[i].first, cases[i].first_ms).status, OK);
+        assert_int_equal(
+            shop_override(&fixture, "alice", "A", cases[i].second, cases[i].second_ms).status, OK);
         fixture.time_ms += HOUR_MS;
         assert_string_equal(shop_commit(&fixture, "A").code, cases[i].code);
         fixture_release(&fixture);
@@ -266,11 +246,128 @@ static void test_override__of_approvals_needs_somebody_who_took_no_part(void **s
         assert_int_equal(
             shop_create_as(&fixture, "alice", "A", "prod", "dev/shop/web", "1.0", "").status, OK);
         for (size_t k = 0; k < 3 && cases[i].people[k] != NULL; k++) {
-            assert_int_equal(give(&fixture, cases[i].people[k], "A", "g", 0).status, OK);
+            assert_int_equal(shop_override(&fixture, cases[i].people[k], "A", "g", 0).status, OK);
         }
         assert_int_equal(shop_commit(&fixture, "A").status == OK, cases[i].passes);
         fixture_release(&fixture);
     }
+}
+
+static size_t count_overrides(struct catalog_fixture *fixture, const char *name)
+{
+    struct promotion promotion = shop_load(fixture, name);
+    size_t n = promotion.n_overrides;
+
+    promotion_destroy(&promotion);
+    return n;
+}
+
+static void test_override__needs_the_permission_to_approve(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+
+    open_one(fixture, "A", BY_TWO);
+    shop_user(fixture, "alice", "prod/**", ACTION_PULL | ACTION_PUSH);
+    shop_user(fixture, "bob", "dev/**", ACTION_PULL | ACTION_APPROVE);
+    assert_int_equal(shop_override(fixture, "alice", "A", "size", 0).status, ERROR_NOT_ELIGIBLE);
+    assert_int_equal(shop_override(fixture, "bob", "A", "size", 0).status, ERROR_NOT_ELIGIBLE);
+    assert_int_equal(count_overrides(fixture, "A"), 0);
+    assert_int_equal(shop_override(fixture, "carol", "A", "size", 0).status, OK);
+    assert_int_equal(count_overrides(fixture, "A"), 1);
+    check_audit(fixture, 1, 2, 0);
+}
+
+static void test_override__is_refused_whole_if_any_gate_cannot_be_overridden(void **state)
+{
+    static const char *const lists[] = {"e2e,size",  "size,e2e",    "tags,size",
+                                        "size,tags", "size,freeze", "size,history"};
+    struct catalog_fixture *fixture = *state;
+
+    open_one(fixture, "A", BY_TWO);
+    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
+        if (shop_override(fixture, "alice", "A", lists[i], 0).status != ERROR_NOT_ELIGIBLE) {
+            fail_msg("%s was not refused", lists[i]);
+        }
+    }
+    assert_int_equal(count_overrides(fixture, "A"), 0);
+}
+
+/* Such a stage requires no people for an override, which must not mean that none are enough. */
+static void test_override__a_stage_without_the_setting_keeps_its_gates_at_every_level(void **state)
+{
+    static const unsigned levels[] = {LEVEL_FIRST, LEVEL_8, SHOP_LEVEL_OWN};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof levels / sizeof levels[0]; i++) {
+        struct catalog_fixture fixture;
+
+        shop_open_at(&fixture, levels[i]);
+        open_one(&fixture, "A", "");
+        assert_string_equal(shop_commit(&fixture, "A").code, "IMAGE_TOO_LARGE");
+        assert_int_equal(shop_state(&fixture, "A"), PROMOTION_OPEN);
+        fixture_release(&fixture);
+    }
+}
+
+static void test_override__a_refusal_names_who_has_given_one_so_far(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+
+    open_one(fixture, "A", BY_TWO);
+    assert_int_equal(shop_override(fixture, "alice", "A", "size", 0).status, OK);
+    assert_int_equal(shop_override(fixture, "bob", "A", "soak", 0).status, OK);
+    assert_non_null(strstr(shop_commit(fixture, "A").text, "alice"));
+    assert_null(strstr(shop_commit(fixture, "A").text, "bob"));
+}
+
+/* Each attachment makes a new plan, and the overrides of earlier plans stay on record. */
+static void test_override__a_promotion_keeps_a_limited_number(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest image = digest_of_text("web-1"), attached;
+    char name[16];
+
+    open_one(fixture, "A", BY_TWO);
+    for (unsigned i = 0; i < OVERRIDES_MAX; i++) {
+        snprintf(name, sizeof name, "%u", i);
+        assert_int_equal(shop_attach(fixture, "dev/shop/web", name, &image, &attached), OK);
+        assert_string_equal(shop_commit(fixture, "A").code, "CLOSURE_CHANGED");
+        assert_int_equal(shop_override(fixture, "alice", "A", "size", 0).status, OK);
+    }
+    assert_int_equal(shop_override(fixture, "bob", "A", "size", 0).error, ERROR_TOO_LARGE);
+    /* One that replaces another needs no room. */
+    assert_int_equal(shop_override(fixture, "alice", "A", "size,soak", 0).status, OK);
+    assert_int_equal(count_overrides(fixture, "A"), OVERRIDES_MAX);
+    check_audit(fixture, OVERRIDES_MAX + 1, 0, 0);
+}
+
+static void guard_with_soak(struct catalog_fixture *fixture, const char *is_mandatory)
+{
+    char document[1024];
+
+    snprintf(document, sizeof document,
+             "{\"groups\":{\"sre\":[\"alice\",\"bob\"]},\"stages\":["
+             "{\"name\":\"dev\",\"repos\":\"dev/shop/*\",\"write\":\"open\"},"
+             "{\"name\":\"prod\",\"repos\":\"prod/shop/*\",\"write\":\"promotion-only\","
+             "\"from\":\"dev\",\"gates\":[{\"id\":\"g\"," SOAK ",\"mandatory\":%s}]" BY_TWO "}]}",
+             is_mandatory);
+    assert_int_equal(shop_pipeline(fixture, "shop", document), OK);
+}
+
+/* The pipeline changes and changes back, so the plan of the overrides is the current one. */
+static void test_override__passes_no_gate_that_is_mandatory_at_the_commit(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+
+    guard_with_soak(fixture, "true");
+    (void)fixture_image(fixture, "dev/shop/web", "web-1", "1.0");
+    assert_int_equal(shop_create(fixture, "A", "prod", "dev/shop/web", "1.0").status, OK);
+    guard_with_soak(fixture, "false");
+    assert_int_equal(shop_override(fixture, "alice", "A", "g", 0).status, OK);
+    assert_int_equal(shop_override(fixture, "bob", "A", "g", 0).status, OK);
+    guard_with_soak(fixture, "true");
+    assert_string_equal(shop_commit(fixture, "A").code, "SOAK_TOO_SHORT");
+    assert_int_equal(shop_state(fixture, "A"), PROMOTION_OPEN);
 }
 
 #define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
@@ -287,6 +384,12 @@ int main(void)
         SHOP_TEST(test_override__a_document_that_lets_one_person_is_refused),
         cmocka_unit_test(test_override__a_second_one_adds_to_the_first),
         cmocka_unit_test(test_override__of_approvals_needs_somebody_who_took_no_part),
+        SHOP_TEST(test_override__needs_the_permission_to_approve),
+        SHOP_TEST(test_override__is_refused_whole_if_any_gate_cannot_be_overridden),
+        cmocka_unit_test(test_override__a_stage_without_the_setting_keeps_its_gates_at_every_level),
+        SHOP_TEST(test_override__a_refusal_names_who_has_given_one_so_far),
+        SHOP_TEST(test_override__a_promotion_keeps_a_limited_number),
+        SHOP_TEST(test_override__passes_no_gate_that_is_mandatory_at_the_commit),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

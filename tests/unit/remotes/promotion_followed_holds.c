@@ -328,6 +328,101 @@ static void test_follow__only_a_lift_in_the_same_history_ends_a_quarantine(void 
     }
 }
 
+/* This site knows the platforms of an index that it has, and needs no list of them. */
+static void test_follow__platforms_of_an_index_that_is_here_are_not_taken_on_trust(void **state)
+{
+    const struct digest other = digest_of_text("other");
+    json_t *answer = listing("one");
+    struct catalog_fixture site;
+
+    (void)state;
+    site_init(&site);
+    (void)cache_one(&site, WEB, "one", "1");
+    json_object_set_new(json_array_get(json_object_get(answer, "holds"), 0), "platforms",
+                        json_pack("[o]", json_of_digest(&other)));
+    assert_int_equal(follow(&site, answer), OK);
+    assert_true(is_blocked(&site, WEB, "one"));
+    assert_false(is_blocked(&site, WEB, "other"));
+    fixture_end(&site);
+}
+
+static void test_follow__a_quarantine_passes_through_two_sites_and_no_more(void **state)
+{
+    struct catalog_fixture sites[3];
+
+    (void)state;
+    for (size_t i = 0; i < 3; i++) {
+        site_init(&sites[i]);
+        assert_int_equal(follow(&sites[i], i == 0 ? listing("one") : holds_of(&sites[i - 1])), OK);
+        assert_int_equal(is_blocked(&sites[i], WEB, "one"), i < 2);
+    }
+    for (size_t i = 0; i < 3; i++) {
+        fixture_end(&sites[i]);
+    }
+}
+
+/* Older members cannot tell from which cluster a hold came. */
+static void test_follow__below_level_9_a_new_history_ends_a_quarantine(void **state)
+{
+    json_t *answer = listing("one");
+    struct catalog_fixture site;
+
+    (void)state;
+    site_init(&site);
+    fixture_set_level(&site, LEVEL_8);
+    json_object_set_new(answer, "cluster", json_string("first"));
+    assert_int_equal(follow(&site, answer), OK);
+    assert_true(is_blocked(&site, WEB, "one"));
+    assert_int_equal(follow(&site, json_pack("{s:[], s:s}", "holds", "cluster", "second")), OK);
+    assert_false(is_blocked(&site, WEB, "one"));
+    fixture_end(&site);
+}
+
+static void test_follow__a_pattern_that_does_not_fit_covers_the_whole_remote(void **state)
+{
+    const size_t longest = NAME_MAX_SIZE - strlen("hub/");
+    char pattern[NAME_MAX_SIZE];
+
+    (void)state;
+    memset(pattern, 'a', sizeof pattern);
+    for (size_t size = longest; size <= longest + 1; size++) {
+        struct hold hold = quarantine_of("one");
+        struct catalog_fixture site;
+
+        site_init(&site);
+        hold.is_of_team = true;
+        hold.repositories = bytes_of(pattern, size);
+        assert_int_equal(follow(&site, json_pack("{s:[o]}", "holds", view_hold(NULL, &hold))), OK);
+        assert_int_equal(is_blocked(&site, WEB, "one"), size > longest);
+        assert_false(is_blocked(&site, "prod/web", "one"));
+        fixture_end(&site);
+    }
+}
+
+static void test_follow__each_quarantine_keeps_its_mode_and_freezes_stay_behind(void **state)
+{
+    const struct hold freeze = {.id = text_of("01234567890123456789012345"),
+                                .kind = HOLD_FREEZE,
+                                .reason = text_of("holidays"),
+                                .actor = text_of("admin")};
+    struct hold mild = quarantine_of("one"), strict = quarantine_of("two");
+    struct catalog_fixture site;
+    json_t *here;
+
+    (void)state;
+    site_init(&site);
+    mild.blocks_pull = false;
+    assert_int_equal(follow(&site, json_pack("{s:[o, o, o]}", "holds", view_hold(NULL, &freeze),
+                                             view_hold(NULL, &mild), view_hold(NULL, &strict))),
+                     OK);
+    assert_false(is_blocked(&site, WEB, "one"));
+    assert_true(is_blocked(&site, WEB, "two"));
+    here = holds_of(&site);
+    assert_int_equal(json_array_size(json_object_get(here, "holds")), 2);
+    json_decref(here);
+    fixture_end(&site);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -340,6 +435,11 @@ int main(void)
         cmocka_unit_test(test_follow__sites_that_follow_each_other_let_it_end),
         cmocka_unit_test(test_follow__only_a_lift_in_the_same_history_ends_a_quarantine),
         cmocka_unit_test(test_follow__room_is_left_for_own_holds),
+        cmocka_unit_test(test_follow__platforms_of_an_index_that_is_here_are_not_taken_on_trust),
+        cmocka_unit_test(test_follow__a_quarantine_passes_through_two_sites_and_no_more),
+        cmocka_unit_test(test_follow__below_level_9_a_new_history_ends_a_quarantine),
+        cmocka_unit_test(test_follow__a_pattern_that_does_not_fit_covers_the_whole_remote),
+        cmocka_unit_test(test_follow__each_quarantine_keeps_its_mode_and_freezes_stay_behind),
     };
 
     return cmocka_run_group_tests_name("promotion/followed_holds", tests, NULL, NULL);
