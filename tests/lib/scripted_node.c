@@ -178,7 +178,7 @@ void forget_upload_at(struct worker *worker, uint64_t member, const char *uuid)
     list_add(&scripted.forgotten, member);
 }
 
-/* --- in place of the repair, the log and the HTTP server -------------------------------------- */
+/* --- in place of the repair, the log's time and the server ------------------------------------ */
 
 void repair_note_holder(struct repair *repair, uint64_t node, const struct digest *digest,
                         uint64_t as_of_ms)
@@ -203,30 +203,6 @@ void repair_note_write_failure(struct repair *repair, const struct digest *diges
     (void)why;
     scripted.n_unwritten++;
     scripted.unwritten = *digest;
-}
-
-void control_status(struct control *control, struct consensus_status *out)
-{
-    (void)control;
-    *out = scripted.status;
-    out->id = scripted.self.id;
-}
-
-void control_read(struct worker *worker, struct control_read *request, control_read_cb cb)
-{
-    (void)worker;
-    assert_null(scripted.read);
-    request->cb = cb;
-    scripted.read = request;
-}
-
-void control_propose(struct worker *worker, struct control_propose *request, control_propose_cb cb)
-{
-    assert_null(scripted.proposal);
-    request->worker = worker;
-    request->begun_ms = scripted.now_ms;
-    request->cb = cb;
-    scripted.proposal = request;
 }
 
 uint64_t agreed_stamp_ms(const struct worker *worker)
@@ -378,31 +354,6 @@ void scripted_answer(uint64_t member, unsigned answer)
     call_end(scripted_call(member), error, error == OK ? answer : 0);
 }
 
-void scripted_answer_read(enum error error)
-{
-    struct control_read *request = scripted.read;
-
-    assert_non_null(request);
-    scripted.read = NULL;
-    request->cb(request, error);
-    scripted_settle();
-}
-
-void scripted_answer_proposal(enum error error)
-{
-    struct control_propose *request = scripted.proposal;
-
-    assert_non_null(request);
-    scripted.proposal = NULL;
-    if (error == OK) {
-        (void)fixture_apply(&scripted.fixture, &request->bytes); /* The callback gets the result. */
-    } else {
-        buffer_release(&request->bytes);
-    }
-    request->cb(request, error, &scripted.fixture.result);
-    scripted_settle();
-}
-
 /* --- the cluster ------------------------------------------------------------------------------ */
 
 static void join_witness(uint64_t id)
@@ -490,7 +441,6 @@ void scripted_close(void)
 {
     close_uploads();
     assert_string_equal(scripted_awaited().text, "");
-    assert_true(scripted.read == NULL && scripted.proposal == NULL);
     assert_int_equal(scripted.content.copies_pending, 0);
     assert_int_equal(scripted.content.copies_bytes, 0);
     assert_int_equal(scripted.content.late_bytes, 0);

@@ -2,12 +2,13 @@
 #define TESTS_LIB_SCRIPTED_NODE_H
 
 /* One worker with a real catalog and real blobs, for which the test plays the other members, the
- * log, the repair and the clock of the timers. Nothing happens unless the test calls one of these
+ * repair and the clock of the timers. Nothing happens unless the test calls one of these
  * functions, so it can choose every answer and the order of events.
  *
  * Members have the ids 1 to 9, and a list of them is a string of digits, such as "23".
  * A fake: it defines the functions of node/core/peers/ and libuv's timers (tests/CMakeLists.txt
- * lists its users). */
+ * lists its users). Each test defines control_status() and control_propose(), so that the real
+ * control thread is not linked. */
 
 #include "base/bytes.h"
 #include "base/digest.h"
@@ -51,20 +52,17 @@ struct scripted_node {
     struct content content;
     struct test_directory directory;
     /* The test may change these at any time. */
-    struct self self;               /* Its id is 1 at first. */
-    struct consensus_status status; /* It has no members at first. */
-    const char *down;               /* The members that seem to be down, or NULL. */
-    bool is_closing;                /* The result of peers_is_closing(). */
+    struct self self; /* Its id is 1 at first. */
+    const char *down; /* The members that seem to be down, or NULL. */
+    bool is_closing;  /* The result of peers_is_closing(). */
     /* What the node has done. */
     struct call calls[SCRIPTED_CALLS_MAX];
     size_t n_calls;
-    struct control_read *read;        /* It waits for scripted_answer_read(). */
-    struct control_propose *proposal; /* It waits for scripted_answer_proposal(). */
-    struct member_list noted;         /* The holders that were reported to the repair. */
-    struct member_list forgotten;     /* The members that were told to forget an upload. */
-    unsigned n_repairs;               /* Requests to repair the copy here. */
-    unsigned n_unwritten;             /* Reports of a file that could not be written, */
-    struct digest unwritten;          /* and the last of these files. */
+    struct member_list noted;     /* The holders that were reported to the repair. */
+    struct member_list forgotten; /* The members that were told to forget an upload. */
+    unsigned n_repairs;           /* Requests to repair the copy here. */
+    unsigned n_unwritten;         /* Reports of a file that could not be written, */
+    struct digest unwritten;      /* and the last of these files. */
     /* Private. */
     uint64_t now_ms;
 };
@@ -134,9 +132,5 @@ struct call *scripted_call(uint64_t member);
 void scripted_take(uint64_t member);
 /* Ends scripted_call() with a status, or as in the enum above, without running the loop. */
 void scripted_answer(uint64_t member, unsigned answer);
-
-/* These end what waits for the log, and settle. With OK, the proposal is applied. */
-void scripted_answer_read(enum error error);
-void scripted_answer_proposal(enum error error);
 
 #endif

@@ -61,6 +61,25 @@ static void make_file(struct bytes content, enum file file)
     }
 }
 
+/* --- in place of the log ---------------------------------------------------------------------- */
+
+static struct consensus_status log_status;
+
+void control_status(struct control *control, struct consensus_status *out)
+{
+    (void)control;
+    *out = log_status;
+    out->id = scripted.self.id;
+}
+
+void control_propose(struct worker *worker, struct control_propose *request, control_propose_cb cb)
+{
+    (void)worker;
+    (void)request;
+    (void)cb;
+    fail_msg("nothing here proposes a command");
+}
+
 /* --- holders ---------------------------------------------------------------------------------- */
 
 struct holder_case {
@@ -484,6 +503,20 @@ static void test_object__is_evidence_without_any_holder(void **state)
     scripted_close();
 }
 
+/* A node without access to the bucket cannot read the object, whatever the record says. */
+static void test_object__that_cannot_be_asked_for_is_no_evidence(void **state)
+{
+    const struct bytes content = open_with_object("1");
+
+    (void)state;
+    scripted.content.cold = NULL;
+    scripted_write_file(content);
+    (void)confirm(content, (struct confirmation_options){.member = 1, .exit = COPY_RELEASE});
+    scripted_settle();
+    assert_true(verdict.n == 1 && !verdict.is_met);
+    scripted_close();
+}
+
 static void test_object__is_not_read_for_a_canceled_confirmation(void **state)
 {
     const struct bytes content = open_with_object("2");
@@ -701,15 +734,15 @@ static void test_last_copy__only_a_holder_that_has_found_its_files_rules_it_out(
 
     (void)state;
     scripted_open("---");
-    scripted.status.n_members = 2;
-    scripted.status.members[0] =
+    log_status.n_members = 2;
+    log_status.members[0] =
         (struct member_status){.member.id = 1, .connected = true, .has_report = true};
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         scripted_record(CONTENT, 0, cases[i].holders);
-        scripted.status.members[1] = (struct member_status){.member.id = cases[i].member,
-                                                            .connected = cases[i].is_connected,
-                                                            .has_report = cases[i].has_report,
-                                                            .troubles = cases[i].troubles};
+        log_status.members[1] = (struct member_status){.member.id = cases[i].member,
+                                                       .connected = cases[i].is_connected,
+                                                       .has_report = cases[i].has_report,
+                                                       .troubles = cases[i].troubles};
         if (may_be_last_copy(&scripted.worker, &digest) != cases[i].may_be_last) {
             fail_msg("%s", cases[i].name);
         }
@@ -756,6 +789,7 @@ int main(void)
         cmocka_unit_test(test_removal__concerns_what_the_member_held_until_then),
         cmocka_unit_test(test_last_copy__only_a_holder_that_has_found_its_files_rules_it_out),
         cmocka_unit_test(test_last_copy__is_none_of_content_that_needs_no_holder),
+        cmocka_unit_test(test_object__that_cannot_be_asked_for_is_no_evidence),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

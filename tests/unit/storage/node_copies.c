@@ -219,6 +219,22 @@ static void run_push(const struct push *push)
         run_push(&(pushes)[row]);                                                                  \
     }
 
+/* --- in place of the log ---------------------------------------------------------------------- */
+
+void control_status(struct control *control, struct consensus_status *out)
+{
+    (void)control;
+    *out = (struct consensus_status){.id = scripted.self.id};
+}
+
+void control_propose(struct worker *worker, struct control_propose *request, control_propose_cb cb)
+{
+    (void)worker;
+    (void)request;
+    (void)cb;
+    fail_msg("nothing here proposes a command");
+}
+
 /* --- which answers count ---------------------------------------------------------------------- */
 
 static void test_copies__only_status_201_is_a_copy(void **state)
@@ -647,6 +663,36 @@ static void test_replicate__relies_only_on_enough_live_holders(void **state)
     }
 }
 
+static void test_replicate__a_new_copy_is_reported_if_the_proposal_names_no_holders(void **state)
+{
+    const struct bytes content = BYTES_LITERAL("a manifest");
+    struct replicate request;
+
+    (void)state;
+    open_cluster(&(struct push){0});
+    scripted_record(content, 0, "123");
+    start_replicating(&request, content);
+    scripted_settle();
+    assert_true(request.is_known && report.n == 1 && report.error == OK);
+    assert_string_equal(scripted.noted.text, "1");
+    scripted_close();
+}
+
+static void test_replicate__a_lost_file_that_cannot_be_replaced_is_no_copy(void **state)
+{
+    const struct bytes content = BYTES_LITERAL("a manifest");
+    struct replicate request;
+
+    (void)state;
+    open_cluster(&(struct push){.members = "--", .is_disk_full = true});
+    scripted_record(content, 0, "12");
+    start_replicating(&request, content);
+    scripted_settle();
+    assert_true(!request.is_known && report.n == 1 && report.error == ERROR_FULL);
+    assert_string_equal(report.holders.text, "");
+    scripted_close();
+}
+
 static void test_replicate__checks_share_a_few_jobs_of_the_pool(void **state)
 {
     static const char *const contents[] = {"a", "a", "b", "c", "d", "e", "f"};
@@ -704,6 +750,20 @@ static void test_setting__a_push_does_not_wait_for_a_newcomer(void **state)
     scripted_close();
 }
 
+static void test_is_held_here__needs_this_node_among_the_holders(void **state)
+{
+    const struct digest digest = digest_of_text("blob");
+
+    (void)state;
+    scripted_open("---");
+    assert_false(is_held_here(&scripted.worker, &digest));
+    scripted_record(text_of("blob"), 0, "23");
+    for (scripted.self.id = 1; scripted.self.id <= 3; scripted.self.id++) {
+        assert_int_equal(is_held_here(&scripted.worker, &digest), scripted.self.id != 1);
+    }
+    scripted_close();
+}
+
 static void test_members_beside__walks_the_ring_and_then_the_rest(void **state)
 {
     static const struct {
@@ -754,6 +814,9 @@ int main(void)
         cmocka_unit_test(test_setting__is_limited_to_the_members_that_can_store),
         cmocka_unit_test(test_setting__a_push_does_not_wait_for_a_newcomer),
         cmocka_unit_test(test_members_beside__walks_the_ring_and_then_the_rest),
+        cmocka_unit_test(test_replicate__a_new_copy_is_reported_if_the_proposal_names_no_holders),
+        cmocka_unit_test(test_replicate__a_lost_file_that_cannot_be_replaced_is_no_copy),
+        cmocka_unit_test(test_is_held_here__needs_this_node_among_the_holders),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
