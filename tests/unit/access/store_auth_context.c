@@ -212,6 +212,58 @@ static void test_auth_context__must_state_its_number_of_fields(void **state)
     }
 }
 
+static void test_auth_context__a_key_counts_only_for_its_owner_and_until_it_is_revoked(void **state)
+{
+    struct auth_context auth = {.user = text_of("bob"), .credential.key = {1}};
+    const struct login_key key = {.hash = bytes_of(auth.credential.key, KEY_HASH_SIZE),
+                                  .owner = text_of("ann")};
+    struct catalog_fixture fixture;
+    uint64_t revision;
+
+    (void)state;
+    (void)start(&fixture, &revision);
+    put_user(&fixture, "bob", 1, may_push);
+    assert_int_equal(RUN_AS_ADMIN(&fixture, command_key_put, &key, text_of("k"), 60000), OK);
+    assert_int_equal(run(&fixture, &auth), ERROR_UNAUTHORIZED);
+    auth.user = key.owner;
+    assert_int_equal(run(&fixture, &auth), OK);
+    assert_int_equal(RUN_AS_ADMIN(&fixture, command_key_delete, text_of("ann@k")), OK);
+    assert_int_equal(run(&fixture, &auth), ERROR_UNAUTHORIZED);
+    fixture_release(&fixture);
+}
+
+static bool may_still_retag(struct catalog_fixture *fixture, uint64_t then_ms)
+{
+    struct buffer rights = fixture_command();
+    struct catalog_txn txn;
+    bool may;
+
+    auth_context_add_right(&rights, ACTION_RETAG, text_of("a/b"));
+    catalog_read(fixture->catalog, &txn);
+    may = auth_context_rights_last(&txn, text_of("ann"), then_ms, buffer_view(&rights));
+    catalog_read_end(&txn);
+    buffer_release(&rights);
+    return may;
+}
+
+static void test_auth_context__does_not_pass_to_a_new_account_of_the_same_name(void **state)
+{
+    struct catalog_fixture fixture;
+    uint64_t then_ms;
+    const struct auth_context password = start(&fixture, &then_ms);
+
+    (void)state;
+    assert_true(may_still_retag(&fixture, then_ms));
+    put_user(&fixture, "ann", 1, may_add);
+    assert_false(may_still_retag(&fixture, then_ms));
+    assert_int_equal(RUN_AS_ADMIN(&fixture, command_user_delete, password.user), OK);
+    put_user(&fixture, "ann", 1, may_push);
+    assert_int_equal(run(&fixture, &password), ERROR_UNAUTHORIZED);
+    assert_false(may_still_retag(&fixture, then_ms));
+    assert_true(may_still_retag(&fixture, fixture.time_ms));
+    fixture_release(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -222,6 +274,9 @@ int main(void)
         cmocka_unit_test(test_auth_context__no_part_of_one_is_enough),
         cmocka_unit_test(test_auth_context__a_certificate_ends_with_a_change_of_its_issuer),
         cmocka_unit_test(test_auth_context__must_state_its_number_of_fields),
+        cmocka_unit_test(
+            test_auth_context__a_key_counts_only_for_its_owner_and_until_it_is_revoked),
+        cmocka_unit_test(test_auth_context__does_not_pass_to_a_new_account_of_the_same_name),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3,10 +3,13 @@
 #include "store/catalog/access/external_identities.h"
 
 #include "base/pack.h"
+#include "store/catalog/access/auth_context.h"
 #include "store/catalog/access/confirmations.h"
 #include "store/catalog/access/groups.h"
 #include "store/catalog/access/mappings.h"
+#include "store/catalog/access/robots.h"
 #include "store/catalog/access/users.h"
+#include "store/catalog/name_set.h"
 #include "store/catalog/scans/scanners.h"
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/next_command.h"
@@ -719,6 +722,79 @@ static void test_provider__takes_only_keys_that_were_fetched_with_its_settings(v
     fixture_end(&fixture);
 }
 
+/* Every way in must agree on whether alice, who has a key with this hash, is blocked. */
+static void expect_blocked(struct catalog_fixture *fixture, struct bytes key_hash, bool is_blocked)
+{
+    const struct auth_context auth = {.user = text_of("alice")};
+    struct names groups = {.n = 0};
+    struct user_record robot;
+    struct catalog_txn txn;
+    struct login_key key;
+
+    assert_int_equal(may_pull(fixture, "alice"), !is_blocked);
+    catalog_read(fixture->catalog, &txn);
+    assert_int_equal(auth_context_check(&txn, &auth, fixture->time_ms, NULL) != OK, is_blocked);
+    assert_int_equal(catalog_login_key(&txn, key_hash, &key) != OK, is_blocked);
+    assert_int_equal(catalog_account_stands(&txn, auth.user, fixture->time_ms), !is_blocked);
+    subject_groups(&txn, auth.user, &groups);
+    assert_int_equal(groups.n, !is_blocked);
+    assert_int_equal(catalog_user(&txn, text_of("her-robot"), &robot), OK);
+    assert_int_equal(robot_lacks_person(&txn, &robot), is_blocked);
+    catalog_read_end(&txn);
+    free(groups.more);
+}
+
+static void test_check__who_is_gone_at_one_of_two_providers_has_no_way_in(void **state)
+{
+    static const char *const providers[] = {"corp", "other"};
+    const struct login_key key = {.owner = text_of("alice"),
+                                  .hash = text_of("the hash of the key of a person.")};
+    const struct user_record robot = {
+        .name = text_of("her-robot"), .bindings = NO_GRANTS, .person = key.owner};
+    uint8_t developers[EXTERNAL_GROUP_SIZE];
+    struct external_identity person = {.id = text_of("id-1"),
+                                       .groups = bytes_of(developers, sizeof developers)};
+    struct catalog_fixture fixture;
+
+    (void)state;
+    start(&fixture);
+    mapping_id(text_of("corp"), text_of("CN=Developers"), developers);
+    assert_int_equal(put_provider(&fixture, "other", PROVIDER_DIRECTORY), OK);
+    assert_int_equal(log_in(&fixture, "id-1", "alice", "CN=Developers"), OK);
+    assert_int_equal(
+        RUN_AS_ADMIN(&fixture, command_external_link, key.owner, text_of("other"), person.id), OK);
+    assert_int_equal(RUN_AS_ADMIN(&fixture, command_key_put, &key, text_of("k"), 60000), OK);
+    assert_int_equal(RUN_AS_ADMIN(&fixture, command_robot_put, &robot,
+                                  text_of("the hash of the key of a robot.."), text_of("k"), 60000),
+                     OK);
+    for (size_t i = 0; i < 4; i++) {
+        person.is_gone = i % 2 == 0;
+        assert_int_equal(
+            RUN_AS_ADMIN(&fixture, command_external_check, text_of(providers[i / 2]), &person, 1),
+            OK);
+        expect_blocked(&fixture, key.hash, person.is_gone);
+    }
+    fixture_end(&fixture);
+}
+
+static void test_mapping__does_not_pass_to_a_new_group_of_the_same_name(void **state)
+{
+    const struct group_record successor = {.name = text_of("developers"),
+                                           .grants = BYTES_LITERAL("\x91\x92\xa2**\x01"),
+                                           .members = BYTES_LITERAL("\x90")};
+    struct catalog_fixture fixture;
+
+    (void)state;
+    start(&fixture);
+    assert_int_equal(log_in(&fixture, "id-1", "alice", "CN=Developers"), OK);
+    assert_int_equal(RUN_AS_ADMIN(&fixture, command_group_put, &successor), OK);
+    assert_true(may_pull(&fixture, "alice"));
+    assert_int_equal(RUN_AS_ADMIN(&fixture, command_group_delete, successor.name), OK);
+    assert_int_equal(RUN_AS_ADMIN(&fixture, command_group_put, &successor), OK);
+    assert_false(may_pull(&fixture, "alice"));
+    fixture_end(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -741,6 +817,8 @@ int main(void)
         cmocka_unit_test(test_confirmation__gives_the_groups_that_the_issuer_names),
         cmocka_unit_test(test_provider__takes_its_links_along_and_no_others),
         cmocka_unit_test(test_provider__takes_only_keys_that_were_fetched_with_its_settings),
+        cmocka_unit_test(test_check__who_is_gone_at_one_of_two_providers_has_no_way_in),
+        cmocka_unit_test(test_mapping__does_not_pass_to_a_new_group_of_the_same_name),
     };
 
     return cmocka_run_group_tests_name("store/outside", tests, NULL, NULL);
