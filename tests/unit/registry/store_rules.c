@@ -13,32 +13,9 @@
 #include "store/catalog/repositories/blob_commands.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/table.h"
-#include "tests/lib/catalog_fixture.h"
+#include "tests/lib/content_fixture.h"
 
-#define TEST_RULES   ((enum command_kind)900)
 #define TEST_PROMOTE ((enum command_kind)901)
-
-/* body: [pipeline, [[pattern, stage, mode], ...]] */
-static void rules_apply(const struct command_context *context, struct unpacker *body,
-                        struct outcome *outcome)
-{
-    struct bytes patterns[8], stages[8], pipeline;
-    enum write_mode modes[8];
-    size_t n, i;
-
-    (void)outcome;
-    unpack_array_of(body, 2);
-    pipeline = unpack_string(body, 64);
-    n = unpack_array(body);
-    for (i = 0; i < n; i++) {
-        unpack_array_of(body, 3);
-        patterns[i] = unpack_string(body, 200);
-        stages[i] = unpack_string(body, 64);
-        modes[i] = (enum write_mode)unpack_uint(body);
-    }
-    assert_int_equal(unpack_end(body), OK);
-    catalog_set_rules(context->txn, pipeline, patterns, stages, modes, n);
-}
 
 /* Takes "one" with its config and layer from dev/shop/web to prod/shop/web, tag v1. */
 static void promote_apply(const struct command_context *context, struct unpacker *body,
@@ -59,41 +36,15 @@ static void promote_apply(const struct command_context *context, struct unpacker
     catalog_force_tag(context->txn, text_of("prod/shop/web"), text_of("v1"), &digest, &promotion);
 }
 
-static const struct command_row test_rows[] = {{TEST_RULES, "test.rules", rules_apply},
-                                               {TEST_PROMOTE, "test.promote", promote_apply}};
+static const struct command_row promote_row = {TEST_PROMOTE, "test.promote", promote_apply};
 
-struct rule {
-    const char *pattern, *stage;
-    enum write_mode mode;
-};
-
-static void set_rules(struct catalog_fixture *fixture, const char *pipeline,
-                      const struct rule *rules, size_t n)
-{
-    struct buffer command = fixture_command();
-    struct command_id id = fixture_id(fixture);
-    size_t i;
-
-    command_begin(&command, TEST_RULES, &id, text_of("admin"));
-    pack_array(&command, 2);
-    pack_text(&command, pipeline);
-    pack_array(&command, n);
-    for (i = 0; i < n; i++) {
-        pack_array(&command, 3);
-        pack_text(&command, rules[i].pattern);
-        pack_text(&command, rules[i].stage);
-        pack_uint(&command, rules[i].mode);
-    }
-    assert_int_equal(fixture_apply(fixture, &command), OK);
-}
-
-static const struct rule shop_rules[] = {{"dev/shop/*", "dev", WRITE_OPEN},
-                                         {"prod/shop/*", "prod", WRITE_PROMOTION_ONLY}};
+static const struct content_rule shop_rules[] = {
+    {"dev/shop/*", "dev", WRITE_OPEN}, {"prod/shop/*", "prod", WRITE_PROMOTION_ONLY}, {NULL}};
 
 static void start(struct catalog_fixture *fixture)
 {
-    fixture_init(fixture);
-    fixture_add_rows(fixture, test_rows, 2);
+    content_fixture_init(fixture, 0);
+    fixture_add_rows(fixture, &promote_row, 1);
     catalog_close(fixture->catalog);
     fixture_open(fixture);
 }
@@ -121,21 +72,21 @@ static enum write_mode mode_of(struct catalog_fixture *fixture, const char *repo
 
 static void test_rules__most_strict_wins_and_replace(void **state)
 {
-    static const struct rule wide[] = {{"**", "all", WRITE_OPEN}};
+    static const struct content_rule wide[] = {{"**", "all", WRITE_OPEN}, {NULL}};
     struct catalog_fixture fixture;
     char hash[65];
 
     (void)state;
     start(&fixture);
     assert_int_equal(mode_of(&fixture, "prod/shop/web"), WRITE_OPEN);
-    set_rules(&fixture, "shop", shop_rules, 2);
-    set_rules(&fixture, "a-first-one", wide, 1);
+    content_set_rules(&fixture, "shop", shop_rules);
+    content_set_rules(&fixture, "a-first-one", wide);
     assert_int_equal(mode_of(&fixture, "prod/shop/web"), WRITE_PROMOTION_ONLY);
     assert_int_equal(mode_of(&fixture, "prod/shop/web/sub"), WRITE_OPEN);
     assert_int_equal(mode_of(&fixture, "dev/shop/web"), WRITE_OPEN);
-    set_rules(&fixture, "shop", shop_rules, 1);
+    content_set_rules(&fixture, "shop", (const struct content_rule[]){shop_rules[0], {NULL}});
     assert_int_equal(mode_of(&fixture, "prod/shop/web"), WRITE_OPEN);
-    set_rules(&fixture, "shop", NULL, 0);
+    content_set_rules(&fixture, "shop", (const struct content_rule[]){{NULL}});
     fixture_hash(&fixture, hash);
     fixture_release(&fixture);
 }
@@ -187,7 +138,7 @@ static void test_rules__no_way_into_a_promotion_only_repository(void **state)
     (void)state;
     start(&fixture);
     (void)fixture_image(&fixture, "dev/shop/web", "one", "v1");
-    set_rules(&fixture, "shop", shop_rules, 2);
+    content_set_rules(&fixture, "shop", shop_rules);
     promote(&fixture);
     for (which = 0; which < 7; which++) {
         struct buffer command = fixture_command();
@@ -223,7 +174,7 @@ static void test_force__promotes_and_is_idempotent(void **state)
     (void)state;
     start(&fixture);
     (void)fixture_image(&fixture, "dev/shop/web", "one", "v1");
-    set_rules(&fixture, "shop", shop_rules, 2);
+    content_set_rules(&fixture, "shop", shop_rules);
     promote(&fixture);
     promote(&fixture);
     catalog_read(fixture.catalog, &txn);

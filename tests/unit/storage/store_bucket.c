@@ -12,35 +12,19 @@
 #include "store/catalog/content/settings.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/keys.h"
-#include "tests/lib/catalog_fixture.h"
+#include "tests/lib/content_fixture.h"
 
 #define LARGE  (OBJECT_SMALL_MAX + 1)
 #define DAY_MS (UINT64_C(24) * 3600 * 1000)
-#define ADMIN  text_of("admin")
 
 static struct catalog_fixture fixture;
 static struct bucket_record bucket;
 static struct digest layer;
-static struct buffer command;
-static struct command_id id;
 static struct catalog_txn txn;
 
-/* Encode a command from the arguments after its id, and apply it. */
-#define RUN(encode, ...)                                                                           \
-    (command = fixture_command(), id = fixture_id(&fixture), encode(&command, &id, __VA_ARGS__),   \
-     fixture_apply(&fixture, &command))
-#define MUST(...)          assert_int_equal(RUN(__VA_ARGS__), OK)
 #define NAME(number)       (&(struct object_name){layer, number})
 #define STEP(verb, number) MUST(command_bucket_##verb, 1, NAME(number), 1)
-/* The value of an expression that reads txn. */
-#define READ(expression) (catalog_read(fixture.catalog, &txn), read_end((uint64_t)(expression)))
-#define STATE(number)    READ(catalog_object_state(&txn, NAME(number)))
-
-static uint64_t read_end(uint64_t value)
-{
-    catalog_read_end(&txn);
-    return value;
-}
+#define STATE(number)      READ(catalog_object_state(&txn, NAME(number)))
 
 static struct blob_record record(void)
 {
@@ -659,6 +643,139 @@ static void test_prune__is_audited_and_keeps_known_objects(void **state)
     fixture_end(&fixture);
 }
 
+/* As begin_stored(), at LEVEL_8. The layer has lost three objects, and now has the object 13. */
+static void begin_rewritten(void)
+{
+    begin_at(LEVEL_8);
+    MUST(command_bucket_put, ADMIN, &bucket, false);
+    assert_int_equal(set_store("", STORE_BOTH), OK);
+    push("dev/a", LARGE);
+    for (uint64_t number = 10; number <= 13; number++) {
+        STEP(begin, number);
+        STEP(stored, number);
+        if (number < 13) {
+            STEP(lost, number);
+        }
+    }
+    assert_int_equal(STATE(13), OBJECT_STORED);
+}
+
+static uint64_t rewrite_due_ms(void)
+{
+    const struct blob_record blob = record();
+
+    return READ(catalog_rewrite_due_ms(&txn, &layer, &blob));
+}
+
+static void test_rewrite__waits_after_three_losses_unless_a_client_uploads(void **state)
+{
+    (void)state;
+    begin_rewritten();
+    assert_int_equal(rewrite_due_ms(), 0);
+    STEP(lost, 13);
+    assert_in_range(rewrite_due_ms(), fixture.time_ms + 3599000, fixture.time_ms + 3600000);
+    push("dev/a", LARGE);
+    assert_int_equal(STATE(13), OBJECT_DEAD);
+    assert_int_equal(rewrite_due_ms(), 0);
+    fixture_end(&fixture);
+}
+
+/* The number of the object that is due after skipping some, in ms from now; 0: there is none. */
+static uint64_t number_due(uint64_t ms, size_t skip)
+{
+    struct object_record due;
+
+    return READ(catalog_objects_due(&txn, fixture.time_ms + ms, skip, &due, 1)) == 1
+               ? due.name.number
+               : 0;
+}
+
+static void test_deletion__takes_abandoned_objects_at_once_and_stored_ones_later(void **state)
+{
+    (void)state;
+    begin_stored(STORE_BOTH);
+    STEP(lost, 10);
+    STEP(begin, 11);
+    STEP(abandon, 11);
+    STEP(begin, 12);
+    STEP(stored, 12);
+    assert_int_equal(number_due(0, 0), 11);
+    assert_int_equal(number_due(0, 1), 0);
+    assert_int_equal(number_due(7 * DAY_MS - 1, 1), 0);
+    assert_int_equal(number_due(7 * DAY_MS, 0), 11);
+    assert_int_equal(number_due(7 * DAY_MS, 1), 10);
+    assert_int_equal(number_due(7 * DAY_MS, 2), 0);
+    fixture_end(&fixture);
+}
+
+static void adopt_and_collect(void)
+{
+    MUST(command_bucket_adopt, ADMIN, text_of("dev/a"), &layer, LARGE);
+    assert_int_equal(READ(catalog_count_unused(&txn).blobs), 0);
+    collect();
+    assert_int_equal(READ(catalog_count_unused(&txn).bytes), LARGE);
+}
+
+/* An object that was adopted again is in use, so it must leave the list of those to delete. */
+static void test_adopted_object__is_deleted_only_while_unused_and_on_request(void **state)
+{
+    (void)state;
+    begin_at(LEVEL_8);
+    bucket.adopt_prefix = text_of("old");
+    MUST(command_bucket_put, ADMIN, &bucket, false);
+    adopt_and_collect();
+    adopt_and_collect();
+    assert_int_equal(number_due(30 * DAY_MS, 0), 0);
+    bucket.deletes_adopted = true;
+    MUST(command_bucket_put, ADMIN, &bucket, false);
+    assert_int_equal(number_due(0, 0), 0);
+    assert_int_equal(number_due(30 * DAY_MS, 0), OBJECT_ADOPTED);
+    fixture_end(&fixture);
+}
+
+static size_t count_unreadable_after(const struct digest *after)
+{
+    struct unreadable_object object;
+    size_t n = 0;
+
+    OBJECT_UNREADABLE_FOR_EACH(object, &txn, after)
+    {
+        assert_int_equal(object.name.number, 13);
+        n++;
+    }
+    return n;
+}
+
+static void test_unreadable__can_be_listed_in_pages(void **state)
+{
+    (void)state;
+    begin_rewritten();
+    MUST(command_bucket_unreadable, 1, NAME(13), &(struct object_fault){.cause = FAULT_ARCHIVED});
+    assert_int_equal(READ(count_unreadable_after(&(struct digest){0})), 1);
+    assert_int_equal(READ(count_unreadable_after(&layer)), 0);
+    fixture_end(&fixture);
+}
+
+/* Another bucket must not inherit these names, so the recount lasts until all are forgotten. */
+static void test_delete__forgets_more_names_than_one_command_can(void **state)
+{
+    struct object_name names[OBJECTS_BATCH_MAX];
+
+    (void)state;
+    begin_stored(STORE_BOTH);
+    for (uint64_t batch = 1; batch <= 2; batch++) {
+        for (size_t i = 0; i < OBJECTS_BATCH_MAX; i++) {
+            names[i] = (struct object_name){layer, batch * 1000 + i};
+        }
+        MUST(command_bucket_stored, 1, names, OBJECTS_BATCH_MAX);
+    }
+    MUST(command_bucket_delete, ADMIN, true);
+    recount();
+    assert_int_equal(READ(table_count(&txn, TABLE_OBJECTS)), 0);
+    MUST(command_bucket_put, ADMIN, &bucket, false);
+    fixture_end(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -681,6 +798,11 @@ int main(void)
         cmocka_unit_test(test_key__parses_only_itself),
         cmocka_unit_test(test_eviction__is_offered_only_copies_that_the_bucket_replaces),
         cmocka_unit_test(test_prune__is_audited_and_keeps_known_objects),
+        cmocka_unit_test(test_rewrite__waits_after_three_losses_unless_a_client_uploads),
+        cmocka_unit_test(test_deletion__takes_abandoned_objects_at_once_and_stored_ones_later),
+        cmocka_unit_test(test_adopted_object__is_deleted_only_while_unused_and_on_request),
+        cmocka_unit_test(test_unreadable__can_be_listed_in_pages),
+        cmocka_unit_test(test_delete__forgets_more_names_than_one_command_can),
     };
 
     return cmocka_run_group_tests_name("store/bucket", tests, NULL, NULL);

@@ -11,10 +11,11 @@
 #include "store/catalog/content/grace_watch.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/level.h"
 #include "store/catalog/repositories/blob_commands.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/table.h"
-#include "tests/lib/catalog_fixture.h"
+#include "tests/lib/content_fixture.h"
 
 #define GRACE_MS 10000u
 /* What a grant lasts: half as long again. */
@@ -410,6 +411,157 @@ static void test_collect_by(void **state)
     fixture_release(&fixture);
 }
 
+/* An upload to another repository is about to finish, and has found that the content exists. So the
+ * content must outlive its last link, which nobody has renewed. */
+static void test_collect__keeps_content_whose_own_grace_period_runs(void **state)
+{
+    static const unsigned levels[] = {LEVEL_FIRST, LEVEL_9, LEVEL_10};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof levels / sizeof levels[0]; i++) {
+        struct catalog_fixture fixture;
+        struct collect_result collected;
+
+        fixture_init(&fixture);
+        fixture_set_level(&fixture, levels[i]);
+        begin(&fixture);
+        assert_int_equal(fixture_blob(&fixture, "dev/a", "needed"), OK);
+        assert_int_equal(fixture_blob(&fixture, "dev/a", "abandoned"), OK);
+        fixture.time_ms += GRACE_MS;
+        assert_true(renew(&fixture, "", "needed"));
+        collected = collect(&fixture, GRACE_MS);
+        if (collected.links != 2 || !has_blob(&fixture, "needed") ||
+            has_blob(&fixture, "abandoned")) {
+            fail_msg("level %u: the wrong content was collected", levels[i]);
+        }
+        assert_int_equal(collect(&fixture, GRACE_MS).blobs, 1);
+        assert_false(renew(&fixture, "", "needed"));
+        fixture_end(&fixture);
+    }
+}
+
+static uint64_t grace_end_of(struct catalog_fixture *fixture, const char *content)
+{
+    const struct digest digest = digest_of_text(content);
+    struct catalog_txn txn;
+    uint64_t until_ms;
+
+    catalog_read(fixture->catalog, &txn);
+    until_ms = catalog_grace_until(&txn, text_of("dev/a"), &digest);
+    catalog_read_end(&txn);
+    return until_ms;
+}
+
+/* A client was told that the manifest exists, and is about to push an index that lists it. */
+static void test_renewal__gives_a_manifest_a_grace_period(void **state)
+{
+    struct catalog_fixture fixture;
+
+    (void)state;
+    fixture_init(&fixture);
+    begin(&fixture);
+    (void)fixture_image(&fixture, "dev/a", "image", NULL);
+    assert_int_equal(grace_end_of(&fixture, "image"), 0);
+    assert_true(renew(&fixture, "dev/a", "image"));
+    assert_true(grace_end_of(&fixture, "image") >= fixture.time_ms + GRACE_MS);
+    assert_true(renew(&fixture, "dev/a", "layer of image"));
+    assert_int_equal(grace_end_of(&fixture, "layer of image"), 0);
+    /* The ends of that period and of the layer's own one take nothing from the image. */
+    assert_true(renew(&fixture, "", "layer of image"));
+    assert_int_equal(collect(&fixture, GRANT_MS).graces, 2);
+    assert_true(has_blob(&fixture, "image"));
+    assert_true(has_blob(&fixture, "layer of image"));
+    fixture_end(&fixture);
+}
+
+/* A member that was cut off may have missed the deletion of the image. */
+static void test_renewal__is_needed_for_the_layer_of_an_image_in_an_old_view(void **state)
+{
+    const struct digest layer = digest_of_text("layer of image");
+    struct catalog_fixture fixture;
+    struct catalog_txn txn;
+    uint64_t limit_ms;
+
+    (void)state;
+    fixture_init(&fixture);
+    begin(&fixture);
+    (void)fixture_image(&fixture, "dev/a", "image", "v1");
+    limit_ms = fixture.time_ms + GRACE_MS / 2;
+    catalog_read(fixture.catalog, &txn);
+    assert_false(catalog_grace_is_short(&txn, text_of("dev/a"), &layer, limit_ms));
+    assert_true(catalog_grace_is_short(&txn, text_of("dev/a"), &layer, limit_ms + 1));
+    catalog_read_end(&txn);
+    fixture_end(&fixture);
+}
+
+static void test_drops__list_each_digest_once_and_can_be_read_in_pages(void **state)
+{
+    const struct digest digests[] = {digest_of_text("one"), digest_of_text("two")};
+    struct drop drop, place = {.time_ms = 0};
+    struct catalog_fixture fixture;
+    struct catalog_txn txn;
+
+    (void)state;
+    fixture_init(&fixture);
+    for (int round = 0; round < 2; round++) {
+        MUST(command_drop_unknown, ADMIN, digests, 2);
+        assert_int_equal(drops_after(&fixture, 0), 2);
+    }
+    catalog_read(fixture.catalog, &txn);
+    for (size_t left = 2; left > 0; left--) {
+        struct drop first = {.time_ms = 0};
+        size_t n = 0;
+
+        DROP_FOR_EACH (drop, &txn, &place) {
+            first = n++ == 0 ? drop : first;
+        }
+        assert_int_equal(n, left);
+        assert_int_equal(first.time_ms, fixture.time_ms);
+        place = first;
+    }
+    catalog_read_end(&txn);
+    fixture_end(&fixture);
+}
+
+static void test_commands__keep_their_limits(void **state)
+{
+    static const uint64_t ten_years_ms = 3650ull * 24 * 3600 * 1000;
+    const struct {
+        const char *name;
+        struct collection_setting setting;
+        enum error error;
+    } rows[] = {
+        {"too short", {GRACE_MIN_MS - 1}, ERROR_INVALID},
+        {"the shortest", {GRACE_MIN_MS}, OK},
+        {"the longest", {ten_years_ms}, OK},
+        {"too long", {ten_years_ms + 1}, ERROR_INVALID},
+    };
+    struct catalog_fixture fixture;
+
+    (void)state;
+    fixture_init(&fixture);
+    for (size_t i = 0; i < N_ROWS(rows); i++) {
+        EXPECT(rows[i].name, RUN(command_collection_put, ADMIN, &rows[i].setting), rows[i].error);
+    }
+    MUST(command_collect, ADMIN, UINT64_MAX, COLLECT_MAX);
+    assert_int_equal(RUN(command_collect, ADMIN, UINT64_MAX, COLLECT_MAX + 1), ERROR_INVALID);
+    fixture_end(&fixture);
+}
+
+/* A negative end would wrap around, and confirm every grace period. */
+static void test_watch__confirms_nothing_before_the_log_began(void **state)
+{
+    const uint64_t began_ms = 10 * GRACE_MS;
+    struct grace_watch watch = {0};
+
+    (void)state;
+    for (uint64_t log_ms = 1; log_ms <= 2 * GRACE_MS + 1; log_ms += LOOK_MS) {
+        grace_watch_poll(&watch, began_ms + log_ms, log_ms, log_ms, GRACE_MS);
+    }
+    assert_int_equal(grace_watch_end(&watch, began_ms + 2 * GRACE_MS), 2 * GRACE_MS);
+    assert_int_equal(grace_watch_end(&watch, began_ms - 1), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -426,6 +578,12 @@ int main(void)
         cmocka_unit_test(test_watch_of_a_jump),
         cmocka_unit_test(test_watch_of_a_quiet_log),
         cmocka_unit_test(test_collect_by),
+        cmocka_unit_test(test_collect__keeps_content_whose_own_grace_period_runs),
+        cmocka_unit_test(test_renewal__gives_a_manifest_a_grace_period),
+        cmocka_unit_test(test_renewal__is_needed_for_the_layer_of_an_image_in_an_old_view),
+        cmocka_unit_test(test_drops__list_each_digest_once_and_can_be_read_in_pages),
+        cmocka_unit_test(test_commands__keep_their_limits),
+        cmocka_unit_test(test_watch__confirms_nothing_before_the_log_began),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3,7 +3,7 @@
 #include "store/catalog/content/lease_holders.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/renames.h"
-#include "tests/lib/catalog_fixture.h"
+#include "tests/lib/content_fixture.h"
 
 #define HOUR_MS (3600ull * 1000)
 #define DAY_MS  (24 * HOUR_MS)
@@ -275,6 +275,32 @@ static void test_holders__are_limited_for_each_account(void **state)
     assert_int_equal(silent(), LEASE_HOLDERS_MAX + 1);
 }
 
+static bool is_news(const char *account, size_t image, uint64_t for_ms, bool will_finish)
+{
+    const struct lease lease = lease_of(image, fixture.time_ms + for_ms);
+    struct catalog_txn txn;
+
+    return READ(lease_sync_is_news(&txn, text_of(account),
+                                   &(struct lease_sync){&lease, for_ms, will_finish},
+                                   fixture.time_ms));
+}
+
+/* A sync that is no news is not written, so its lease must be safe without it. */
+static void test_sync__is_news_unless_the_catalog_has_all_that_it_says(void **state)
+{
+    (void)state;
+    sync_all("job", A);
+    put_by_hand(1, fixture.time_ms + 7 * DAY_MS);
+    assert_false(is_news("job", 0, FOR_MS, true));
+    assert_false(is_news("job", 0, FOR_MS, false));
+    assert_true(is_news("other", 0, FOR_MS, true));
+    assert_true(is_news("job", 1, FOR_MS, true));
+    assert_true(is_news("job", 0, FOR_MS + 1, true));
+    fixture.time_ms += FOR_MS / 4;
+    assert_false(is_news("job", 0, FOR_MS, true));
+    assert_true(is_news("job", 0, FOR_MS, false));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -288,6 +314,7 @@ int main(void)
         TEST(test_old_job__ends_leases_only_while_it_runs),
         TEST(test_rename__takes_synced_leases_along),
         TEST(test_holders__are_limited_for_each_account),
+        TEST(test_sync__is_news_unless_the_catalog_has_all_that_it_says),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
