@@ -146,33 +146,34 @@ void grants_pack(const struct grant_list *list, struct buffer *out)
     }
 }
 
-/* Remove actions from the item with this pattern and mark. False: it has none of them. */
+/* Remove actions from all items with this pattern and mark: a list that was given as a whole may
+ * have several. False: none of them has any of the actions. */
 static bool remove_actions(struct grant_list *list, struct bytes glob, unsigned actions,
                            unsigned mark)
 {
-    for (size_t i = 0; i < list->n; i++) {
-        unsigned grant = list->items[i].grant, left;
+    bool is_found = false;
+    size_t n_kept = 0;
 
-        if ((grant & GRANT_DENIES) != mark || !bytes_equal(list->items[i].glob, glob)) {
-            continue;
+    for (size_t i = 0; i < list->n; i++) {
+        unsigned grant = list->items[i].grant;
+
+        if ((grant & GRANT_DENIES) == mark && bytes_equal(list->items[i].glob, glob)) {
+            /* Removing one action of a combined one keeps the others. */
+            if ((grant & ACTION_PUSH) != 0 && (actions & ACTION_PUSH) == 0 &&
+                (actions & ACTIONS_PUSH) != 0) {
+                grant = (grant & ~(unsigned)ACTION_PUSH) | ACTIONS_PUSH;
+            }
+            is_found |= (grant & actions) != 0;
+            grant &= ~actions;
+            if ((grant & ACTIONS_ALL) == 0) {
+                continue;
+            }
         }
-        /* Removing one action of a combined one keeps the others. */
-        if ((grant & ACTION_PUSH) != 0 && (actions & ACTION_PUSH) == 0 &&
-            (actions & ACTIONS_PUSH) != 0) {
-            grant = (grant & ~(unsigned)ACTION_PUSH) | ACTIONS_PUSH;
-        }
-        left = grant & ~actions;
-        if (left == grant) {
-            continue;
-        }
-        list->items[i].grant = left;
-        if ((left & ACTIONS_ALL) == 0) {
-            list->n--;
-            memmove(&list->items[i], &list->items[i + 1], (list->n - i) * sizeof list->items[0]);
-        }
-        return true;
+        list->items[n_kept].glob = list->items[i].glob;
+        list->items[n_kept++].grant = grant;
     }
-    return false;
+    list->n = n_kept;
+    return is_found;
 }
 
 enum error grants_add(struct grant_list *list, const struct grant_list *more, struct reason *why)
@@ -182,7 +183,8 @@ enum error grants_add(struct grant_list *list, const struct grant_list *more, st
         unsigned grant = more->items[i].grant, mark = grant & GRANT_DENIES;
         size_t k = 0;
 
-        while (mark == 0 && remove_actions(list, glob, grant & ACTIONS_ALL, GRANT_DENIES)) {
+        if (mark == 0) {
+            (void)remove_actions(list, glob, grant & ACTIONS_ALL, GRANT_DENIES);
         }
         while (k < list->n && ((list->items[k].grant & GRANT_DENIES) != mark ||
                                !bytes_equal(list->items[k].glob, glob))) {
@@ -201,6 +203,21 @@ enum error grants_add(struct grant_list *list, const struct grant_list *more, st
     return OK;
 }
 
+/* False: the list has nothing that this entry names. */
+static bool take_entry(struct grant_list *list, struct bytes glob, unsigned actions, unsigned mark)
+{
+    unsigned parts = (actions & ACTION_PUSH) != 0 ? ACTIONS_PUSH : 0;
+
+    if (!remove_actions(list, glob, actions, mark)) {
+        return remove_actions(list, glob, actions, GRANT_DENIES) ||
+               remove_actions(list, glob, parts, mark);
+    }
+    if (mark == 0) { /* After push is revoked, no part of it may remain. */
+        (void)remove_actions(list, glob, parts, mark);
+    }
+    return true;
+}
+
 enum error grants_take(struct grant_list *list, const struct grant_list *less, struct reason *why)
 {
     for (size_t i = 0; i < less->n; i++) {
@@ -208,9 +225,7 @@ enum error grants_take(struct grant_list *list, const struct grant_list *less, s
         unsigned actions = less->items[i].grant & ACTIONS_ALL;
         unsigned mark = less->items[i].grant & GRANT_DENIES;
 
-        if (!remove_actions(list, glob, actions, mark) &&
-            !remove_actions(list, glob, actions, GRANT_DENIES) &&
-            !((actions & ACTION_PUSH) != 0 && remove_actions(list, glob, ACTIONS_PUSH, mark))) {
+        if (!take_entry(list, glob, actions, mark)) {
             return fail(why, ERROR_NOT_FOUND,
                         "there is no such %s with exactly the pattern " BYTES_FMT
                         ": see caisson access list",
