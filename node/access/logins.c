@@ -548,15 +548,6 @@ static enum error check_key(struct login_check *check)
 
 /* --- a check ---------------------------------------------------------------------------------- */
 
-/* Robots, and most people of a directory, have no password here. */
-static bool has_password(const struct login_check *check)
-{
-    static const uint8_t none[PASSWORD_HASH_SIZE];
-
-    return check->is_known &&
-           (check->imported[0] != '\0' || memcmp(check->hash, none, sizeof none) != 0);
-}
-
 /* Continues login_check_start() after look_up(). */
 static bool check_begin(struct login_check *check, enum error *status)
 {
@@ -567,7 +558,8 @@ static bool check_begin(struct login_check *check, enum error *status)
     list_init(&check->link);
     password_mac(bytes_of(logins->key, sizeof logins->key), buffer_view(&check->credentials.text),
                  check->key);
-    if (!has_password(check) && directory_login_may(check)) {
+    /* Robots, and most people of a directory, have no password here. */
+    if (!check->is_known && directory_login_may(check)) {
         return directory_login_start(check, status);
     }
     attempt_origin_of(check->credentials.user, check->network, check->revision, &check->origin);
