@@ -130,6 +130,90 @@ static void test_attempts__count_over_all_nodes(void **state)
     attempts_close(attempts);
 }
 
+static void test_attempts__are_forgotten_after_a_pause(void **state)
+{
+    struct attempt_origin alice = origin_of("alice", office);
+    struct attempts *attempts = attempts_open();
+    uint64_t now_ms = 1000;
+
+    (void)state;
+    for (unsigned i = 1; i <= ATTEMPTS_FREE; i++) {
+        assert_true(guess(attempts, &alice, i, now_ms));
+    }
+    now_ms += ATTEMPTS_FORGOTTEN_MS;
+    assert_true(guess(attempts, &alice, 100, now_ms));
+    assert_true(attempts_wait_ms(attempts, alice.pair, now_ms) > 0);
+    now_ms += ATTEMPTS_FORGOTTEN_MS + 1;
+    assert_true(guess(attempts, &alice, 100, now_ms)); /* It is no repetition any more. */
+    assert_int_equal(attempts_wait_ms(attempts, alice.pair, now_ms), 0);
+    attempts_close(attempts);
+}
+
+static void test_attempts__the_load_of_account_and_network_fades(void **state)
+{
+    struct attempt_origin alice = origin_of("alice", office);
+    struct attempts *attempts = attempts_open();
+
+    (void)state;
+    for (unsigned i = 1; i <= 10; i++) {
+        guess(attempts, &alice, i, 1000);
+    }
+    assert_true(attempts_load(attempts, &alice, 1000) > 0);
+    assert_int_equal(attempts_load(attempts, &alice, 61000), 0);
+    attempts_close(attempts);
+}
+
+#define RIVALS 4 /* This many pairs with the same first bytes have room. */
+
+static struct attempt_origin rival(size_t number)
+{
+    return (struct attempt_origin){.pair = {1, 1, (uint8_t)number}};
+}
+
+static void guess_until_delayed(struct attempts *attempts, size_t number, uint64_t now_ms)
+{
+    const struct attempt_origin origin = rival(number);
+
+    for (unsigned i = 1; i <= ATTEMPTS_FREE + 1; i++) {
+        guess(attempts, &origin, i, now_ms);
+    }
+}
+
+static bool is_delayed(const struct attempts *attempts, size_t number)
+{
+    const struct attempt_origin origin = rival(number);
+
+    return attempts_wait_ms(attempts, origin.pair, 1100) > 0;
+}
+
+/* The pair that logged in is the oldest of all. It and the oldest other one take every position. */
+static void test_attempts__a_new_pair_replaces_the_oldest_that_never_logged_in(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < RIVALS * RIVALS; i++) {
+        size_t known = i / RIVALS, oldest = i % RIVALS;
+        const struct attempt_origin logged_in = rival(known);
+        struct attempts *attempts;
+
+        if (known == oldest) {
+            continue;
+        }
+        attempts = attempts_open();
+        for (size_t k = 0; k < RIVALS; k++) {
+            guess_until_delayed(attempts, k, k == known ? 1000 : k == oldest ? 1010 : 1020);
+        }
+        attempts_worked(attempts, logged_in.pair, 1000);
+        guess_until_delayed(attempts, RIVALS, 1030);
+        assert_true(attempts_is_known(attempts, logged_in.pair, 1100));
+        for (size_t k = 0; k <= RIVALS; k++) {
+            if (is_delayed(attempts, k) != (k != known && k != oldest)) {
+                fail_msg("pair %zu, if %zu logged in and %zu is the oldest", k, known, oldest);
+            }
+        }
+        attempts_close(attempts);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -137,6 +221,9 @@ int main(void)
         cmocka_unit_test(test_attempts__others_do_not_wait),
         cmocka_unit_test(test_attempts__the_same_passwords_count_once),
         cmocka_unit_test(test_attempts__count_over_all_nodes),
+        cmocka_unit_test(test_attempts__are_forgotten_after_a_pause),
+        cmocka_unit_test(test_attempts__the_load_of_account_and_network_fades),
+        cmocka_unit_test(test_attempts__a_new_pair_replaces_the_oldest_that_never_logged_in),
     };
 
     return cmocka_run_group_tests_name("node/attempts", tests, NULL, NULL);

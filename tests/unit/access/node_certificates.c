@@ -243,6 +243,62 @@ static void test_certificates__a_rule_names_the_uri(void **state)
     }
 }
 
+static void test_certificates__a_result_does_not_count_before_its_time(void **state)
+{
+    struct certificate_login login = {.user = ""};
+    struct place place;
+    uint64_t now_ms;
+
+    (void)state;
+    start(&place);
+    now_ms = clock_wall_ms();
+    put_issuer(&place, "mesh", &place.ca);
+    put_rule(&place, "web", "mesh", "{\"uri\":\"" URI_1 "\"}");
+    assert_true(check(&place, &login, &place.one, now_ms));
+    assert_true(counts(&place, &login, now_ms - CERTIFICATE_CHECK_MS));
+    assert_false(counts(&place, &login, now_ms - CERTIFICATE_CHECK_MS - 1));
+    end(&place);
+}
+
+static void test_certificates__the_reason_is_that_of_their_own_issuer(void **state)
+{
+    struct certificate_login alone = {.user = ""}, among_others = {.user = ""};
+    struct place place;
+    uint64_t expired_ms;
+
+    (void)state;
+    start(&place);
+    expired_ms = clock_wall_ms() + 20ull * 365 * 24 * 3600 * 1000;
+    put_issuer(&place, "mesh", &place.ca);
+    assert_false(check(&place, &alone, &place.one, expired_ms));
+    put_issuer(&place, "aside", &place.other_ca);
+    put_issuer(&place, "zone", &place.other_ca);
+    assert_false(check(&place, &among_others, &place.one, expired_ms));
+    assert_string_equal(among_others.why.text, alone.why.text);
+    end(&place);
+}
+
+static void test_certificates__the_authorities_of_all_issuers_are_listed(void **state)
+{
+    struct buffer authorities;
+    struct catalog_txn txn;
+    struct place place;
+
+    (void)state;
+    start(&place);
+    put_issuer(&place, "aside", &place.other_ca);
+    put_issuer(&place, "mesh", &place.ca);
+    buffer_init(&authorities, PROVIDER_SETTINGS_SIZE);
+    catalog_read(place.fixture.catalog, &txn);
+    certificate_authorities(&txn, &authorities);
+    catalog_read_end(&txn);
+    assert_non_null(strstr(buffer_string(&authorities), buffer_string(&place.ca.certificate)));
+    assert_non_null(
+        strstr(buffer_string(&authorities), buffer_string(&place.other_ca.certificate)));
+    buffer_release(&authorities);
+    end(&place);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -250,6 +306,9 @@ int main(void)
         cmocka_unit_test(test_certificates__what_is_known_ends_with_its_reasons),
         cmocka_unit_test(test_certificates__an_issuer_signs_these_or_tokens),
         cmocka_unit_test(test_certificates__a_rule_names_the_uri),
+        cmocka_unit_test(test_certificates__a_result_does_not_count_before_its_time),
+        cmocka_unit_test(test_certificates__the_reason_is_that_of_their_own_issuer),
+        cmocka_unit_test(test_certificates__the_authorities_of_all_issuers_are_listed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

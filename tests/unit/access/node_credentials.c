@@ -5,6 +5,7 @@
 #include "base/base64.h"
 #include "base/bytes.h"
 #include "base/error.h"
+#include "store/catalog/access/account_name.h"
 #include "tests/lib/test.h"
 
 static enum error read_header(const char *header, struct credentials *out)
@@ -69,6 +70,43 @@ static void test_credentials__have_a_greatest_size(void **state)
     buffer_release(&header);
 }
 
+static void test_credentials__given_apart_have_the_same_limits(void **state)
+{
+    static uint8_t text[CREDENTIALS_TOKEN_MAX];
+    static const struct {
+        const char *name, *start;
+        size_t user_size, password_size;
+        enum error error;
+    } rows[] = {
+        {"no user", "", 0, 1, ERROR_UNAUTHORIZED},
+        {"no password", "", 1, 0, ERROR_UNAUTHORIZED},
+        {"the longest user", "", ACCOUNT_TYPED_MAX, 1, OK},
+        {"a longer user", "", ACCOUNT_TYPED_MAX + 1, 1, ERROR_UNAUTHORIZED},
+        {"a colon in the user", "a:", 3, 1, ERROR_UNAUTHORIZED},
+        {"a colon in the password", "a:", 1, 3, OK},
+        {"the longest password", "", 1, CREDENTIALS_MAX - 2, OK},
+        {"a longer password", "", 1, CREDENTIALS_MAX - 1, ERROR_UNAUTHORIZED},
+        {"the longest token", "eyJ", 1, CREDENTIALS_TOKEN_MAX - 2, OK},
+        {"a longer token", "eyJ", 1, CREDENTIALS_TOKEN_MAX - 1, ERROR_UNAUTHORIZED},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct bytes user = bytes_of(text, rows[i].user_size);
+        struct bytes password = bytes_of(text, rows[i].password_size);
+        struct credentials given = {.user = BYTES_NONE};
+        enum error error;
+
+        memset(text, 'p', sizeof text);
+        memcpy(text, rows[i].start, strlen(rows[i].start));
+        error = credentials_set(user, password, &given);
+        if (error != rows[i].error || (error == OK && !bytes_equal(given.password, password))) {
+            fail_msg("%s", rows[i].name);
+        }
+        credentials_release(&given);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -76,6 +114,7 @@ int main(void)
         cmocka_unit_test(test_credentials__empty_ones_are_none),
         cmocka_unit_test(test_credentials__malformed_ones_are_refused),
         cmocka_unit_test(test_credentials__have_a_greatest_size),
+        cmocka_unit_test(test_credentials__given_apart_have_the_same_limits),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

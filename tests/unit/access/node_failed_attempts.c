@@ -284,6 +284,104 @@ static void test_failed_attempts__the_limit_holds_however_members_lose_each_othe
     }
 }
 
+static void test_failed_attempts__the_last_two_right_passwords_pass(void **state)
+{
+    struct failed_attempts *failed_attempts = failed_attempts_open();
+
+    (void)state;
+    for (uint8_t password = 6; password <= 8; password++) {
+        struct guess right = guess_of(1, password);
+
+        failed_attempts_worked(failed_attempts, &right, 0);
+    }
+    add(failed_attempts, 1, true, 1000);
+    add(failed_attempts, 2, true, 1000);
+    add(failed_attempts, 3, true, 1000);
+    assert_int_equal(judge(failed_attempts, 6, 1000), GUESS_TOO_MANY);
+    assert_int_equal(judge(failed_attempts, 7, 1000), GUESS_NEW);
+    assert_int_equal(judge(failed_attempts, 8, 1000), GUESS_NEW);
+    add(failed_attempts, 7, true, 1000);
+    assert_int_equal(judge(failed_attempts, 7, 1000), GUESS_KNOWN);
+    failed_attempts_close(failed_attempts);
+}
+
+static void test_failed_attempts__a_login_ends_several_votes_for_good(void **state)
+{
+    struct failed_attempts *failed_attempts = failed_attempts_open();
+    struct guess wrong[] = {guess_of(1, 1), guess_of(1, 2)}, right = guess_of(1, 9);
+
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        failed_attempts_add(failed_attempts, &wrong[i], 71 + i, false, 1000);
+    }
+    for (size_t i = 0; i < 2; i++) {
+        failed_attempts_worked(failed_attempts, &right, 71 + i);
+    }
+    for (size_t i = 0; i < 2; i++) {
+        assert_int_equal(judge(failed_attempts, wrong[i].password[0], 1000), GUESS_NEW);
+        failed_attempts_add(failed_attempts, &wrong[i], 71 + i, true, 1000);
+        assert_int_equal(judge(failed_attempts, wrong[i].password[0], 1000), GUESS_NEW);
+    }
+    failed_attempts_close(failed_attempts);
+}
+
+/* states has a letter for each vote from 1 on: 'o' is open, 'u' unanswered, and 'r' refused. */
+static struct guess_tally tally_of(const char *states, uint64_t left_ms)
+{
+    struct guess_tally tally = {0};
+
+    for (size_t i = 0; states[i] != '\0'; i++) {
+        enum attempt_state state = states[i] == 'o'   ? ATTEMPT_OPEN
+                                   : states[i] == 'u' ? ATTEMPT_UNANSWERED
+                                                      : ATTEMPT_REFUSED;
+
+        guess_tally_add(&tally, i + 1, state, left_ms);
+    }
+    return tally;
+}
+
+static void test_guess_tally__decides_by_the_share_of_the_members_that_are_there(void **state)
+{
+    static const struct {
+        const char *states;
+        size_t n_there;
+        bool has_worked, may_be_old;
+        enum guess_decision decision;
+    } rows[] = {
+        {"rr", 3, false, false, GUESS_NEW},      {"rur", 3, false, false, GUESS_TOO_MANY},
+        {"rro", 3, false, false, GUESS_WAIT},    {"orrr", 3, false, false, GUESS_TOO_MANY},
+        {"rr", 2, false, false, GUESS_TOO_MANY}, {"rrr", 1, true, false, GUESS_NEW},
+        {"rr", 2, true, true, GUESS_NEW},        {"r", 1, true, true, GUESS_TOO_MANY},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct guess_tally tally = tally_of(rows[i].states, 4500);
+        uint64_t retry_ms;
+
+        tally.has_worked = rows[i].has_worked;
+        if (guess_tally_judge(&tally, rows[i].n_there, 3, rows[i].may_be_old, &retry_ms) !=
+                rows[i].decision ||
+            retry_ms != (rows[i].decision == GUESS_TOO_MANY ? 5000 : 0)) {
+            fail_msg("%s with %zu of 3 members", rows[i].states, rows[i].n_there);
+        }
+    }
+}
+
+static void test_guess_tally__merges_to_the_later_state_of_each_vote(void **state)
+{
+    const struct guess_tally other = tally_of("oru", 1000), expected = tally_of("uru", 9000);
+    struct guess_tally tally = tally_of("uo", 9000), empty = {0};
+
+    (void)state;
+    guess_tally_merge(&tally, &other);
+    assert_memory_equal(&tally, &expected, sizeof tally);
+    assert_int_equal(guess_tally_refused(&tally, 0), 0);
+    assert_int_equal(guess_tally_refused(&tally, 1), 2);
+    guess_tally_merge(&empty, &tally);
+    assert_memory_equal(&empty, &expected, sizeof empty);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -297,6 +395,10 @@ int main(void)
         cmocka_unit_test(test_failed_attempts__an_older_password_is_not_one_more),
         cmocka_unit_test(test_failed_attempts__people_are_remembered_while_there_is_room),
         cmocka_unit_test(test_failed_attempts__the_limit_holds_however_members_lose_each_other),
+        cmocka_unit_test(test_failed_attempts__the_last_two_right_passwords_pass),
+        cmocka_unit_test(test_failed_attempts__a_login_ends_several_votes_for_good),
+        cmocka_unit_test(test_guess_tally__decides_by_the_share_of_the_members_that_are_there),
+        cmocka_unit_test(test_guess_tally__merges_to_the_later_state_of_each_vote),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -219,6 +219,9 @@ static void test_jwk__what_is_weak_or_for_something_else_is_left_out(void **stat
     jwk = jwk_of(good, "trivial");
     json_object_set_new(jwk, "e", json_string("AQ")); /* 1: whoever sends the hash has signed. */
     json_array_append_new(list, jwk);
+    jwk = jwk_of(good, "of-another-kind");
+    json_object_set_new(jwk, "alg", json_string("ES256"));
+    json_array_append_new(list, jwk);
     assert_null(read_set(json_incref(list)));
     jwk = jwk_of(good, "only-ps");
     json_object_set_new(jwk, "alg", json_string("PS256"));
@@ -235,6 +238,47 @@ static void test_jwk__what_is_weak_or_for_something_else_is_left_out(void **stat
     json_decref(set);
     EVP_PKEY_free(small);
     EVP_PKEY_free(good);
+}
+
+static void test_jwk__a_token_without_an_id_needs_a_set_of_one_key(void **state)
+{
+    EVP_PKEY *key = EVP_EC_gen("P-256");
+    json_t *one = read_set(json_pack("[o]", jwk_of(key, "a")));
+    json_t *two = read_set(json_pack("[o, o]", jwk_of(key, ""), jwk_of(key, "b")));
+
+    (void)state;
+    assert_non_null(jwk_set_find(one, BYTES_NONE));
+    assert_null(jwk_set_find(two, BYTES_NONE));
+    assert_non_null(jwk_set_find(two, BYTES_LITERAL("b")));
+    json_decref(one);
+    json_decref(two);
+    EVP_PKEY_free(key);
+}
+
+static void test_jwk__the_cache_gives_each_label_its_own_key(void **state)
+{
+    static const char *const labels[] = {"ci 1 abc", "ci 1 x", "ci 2 abc"};
+    EVP_PKEY *key = EVP_EC_gen("P-256");
+    json_t *jwk = jwk_of(key, "a");
+    struct jwk_cache *cache = jwk_cache_open();
+    struct jwk_ready *kept[3];
+
+    (void)state;
+    for (size_t i = 0; i < 3; i++) {
+        kept[i] = jwk_open(jwk);
+        jwk_cache_keep(cache, bytes_of_string(labels[i]), kept[i]);
+    }
+    assert_null(jwk_cache_find(cache, BYTES_LITERAL("ci 1 a")));
+    for (size_t i = 0; i < 3; i++) {
+        struct jwk_ready *found = jwk_cache_find(cache, bytes_of_string(labels[i]));
+
+        assert_ptr_equal(found, kept[i]);
+        jwk_release(found);
+        jwk_release(kept[i]);
+    }
+    jwk_cache_close(cache);
+    json_decref(jwk);
+    EVP_PKEY_free(key);
 }
 
 /* --- claims ----------------------------------------------------------------------------------- */
@@ -269,6 +313,8 @@ static void test_jwt__is_for_us_now(void **state)
         "{\"aud\":\"us\",\"iat\":1799999990,\"exp\":\"1800000300\"}",
         "{\"aud\":\"us\",\"iat\":1800000061,\"exp\":1800000300}",
         "{\"aud\":\"us\",\"nbf\":1800000061," TIMES "}",
+        "{\"aud\":\"us\",\"iat\":1799999990,\"exp\":1e12}",
+        "{\"aud\":\"us\",\"iat\":-1,\"exp\":1800000300}",
     };
 
     (void)state;
@@ -290,6 +336,63 @@ static void test_jwt__is_for_us_now(void **state)
     assert_int_equal(check("{\"aud\":\"us\",\"nonce\":\"m\"," TIMES "}", true, "n"),
                      ERROR_UNAUTHORIZED);
     assert_int_equal(check("{\"aud\":\"us\"," TIMES "}", true, "n"), ERROR_UNAUTHORIZED);
+}
+
+static enum error read_token(struct bytes text)
+{
+    struct reason why;
+    struct jwt jwt;
+    enum error error = jwt_read(text, &jwt, &why);
+
+    jwt_release(&jwt);
+    return error;
+}
+
+#define HEADER "eyJhbGciOiJ4In0" /* {"alg":"x"} */
+
+static void test_jwt__has_two_objects_and_a_signature(void **state)
+{
+    static const struct {
+        const char *name, *text;
+        bool is_one;
+        enum error error;
+    } rows[] = {
+        {"a token", HEADER ".e30.c2ln", true, OK},
+        {"claims that are a list", HEADER ".W10.c2ln", true, ERROR_INVALID},
+        {"no algorithm", "eyJhIjoxfQ.e30.c2ln", true, ERROR_INVALID},
+        {"a critical extension", "eyJhbGciOiJ4IiwiY3JpdCI6W119.e30.c2ln", true, ERROR_INVALID},
+        {"no claims", HEADER "..c2ln", false, ERROR_INVALID},
+        {"no signature", HEADER ".e30.", false, ERROR_INVALID},
+        {"one part", HEADER, false, ERROR_INVALID},
+        {"four parts", HEADER ".e30.c2ln.c2ln", false, ERROR_INVALID},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct bytes text = bytes_of_string(rows[i].text);
+
+        if (jwt_is_one(text) != rows[i].is_one || read_token(text) != rows[i].error) {
+            fail_msg("%s", rows[i].name);
+        }
+    }
+}
+
+static void test_jwt__has_a_greatest_size(void **state)
+{
+    struct buffer token;
+
+    (void)state;
+    buffer_init(&token, 2 * JWT_MAX);
+    buffer_append_string(&token, HEADER ".e30g"); /* The claims are {} and then only spaces. */
+    while (token.size < JWT_MAX - strlen(".c2l")) {
+        buffer_append_string(&token, "ICAg");
+    }
+    buffer_append_string(&token, ".c2k");
+    assert_int_equal(token.size, JWT_MAX);
+    assert_int_equal(read_token(buffer_view(&token)), OK);
+    buffer_append_string(&token, "n");
+    assert_int_equal(read_token(buffer_view(&token)), ERROR_INVALID);
+    buffer_release(&token);
 }
 
 /* --- rules ------------------------------------------------------------------------------------ */
@@ -319,6 +422,17 @@ static void test_rules__strangers_never_fit(void **state)
     assert_int_equal(write_rule("none", "{}"), ERROR_INVALID);
 }
 
+static void test_rules__a_value_must_be_short_enough_to_match(void **state)
+{
+    char claims[CLAIM_TEXT_MAX + 16];
+
+    (void)state;
+    snprintf(claims, sizeof claims, "{\"id\":\"%0*d\"}", CLAIM_TEXT_MAX - 1, 7);
+    assert_int_equal(write_rule("none", claims), OK);
+    snprintf(claims, sizeof claims, "{\"id\":\"%0*d\"}", CLAIM_TEXT_MAX, 7);
+    assert_int_equal(write_rule("none", claims), ERROR_INVALID);
+}
+
 static bool fits(const char *rule, const char *claims)
 {
     const struct trust_rule written = {.claims = bytes_of_string(rule)};
@@ -328,6 +442,18 @@ static bool fits(const char *rule, const char *claims)
 
     json_decref(object);
     return does;
+}
+
+static void test_rules__a_missing_or_too_long_claim_matches_no_pattern(void **state)
+{
+    char claims[CLAIM_TEXT_MAX + 16];
+
+    (void)state;
+    snprintf(claims, sizeof claims, "{\"ref\":\"%0*d\"}", CLAIM_TEXT_MAX - 1, 7);
+    assert_true(fits("{\"ref\":\"**\"}", claims));
+    snprintf(claims, sizeof claims, "{\"ref\":\"%0*d\"}", CLAIM_TEXT_MAX, 7);
+    assert_false(fits("{\"ref\":\"**\"}", claims));
+    assert_false(fits("{\"ref\":\"**\"}", "{}"));
 }
 
 static void test_rules__claims_compare_whole(void **state)
@@ -398,6 +524,64 @@ static void test_issuer__strangers_are_known_by_the_url(void **state)
     json_decref(body);
 }
 
+static void test_issuer__each_shared_url_has_its_own_preset(void **state)
+{
+    (void)state;
+    assert_string_equal(issuer_preset_at("https://gitlab.com")->name, "gitlab");
+    assert_string_equal(issuer_preset_at("https://agent.buildkite.com")->name, "buildkite");
+    assert_string_equal(issuer_preset_at("https://accounts.google.com")->name, "google");
+    assert_null(issuer_preset_at("https://gitlab.example"));
+}
+
+static void test_issuer__a_url_has_only_printable_ascii_and_no_fragment(void **state)
+{
+    static const char *const refused[] = {"https://a.example/a b",  "https://a.example/\r\n",
+                                          "https://a.example/\x7f", "https://a.example/\303\244",
+                                          "https://a.example/#a",   "https:///a"};
+    struct reason why;
+
+    (void)state;
+    assert_int_equal(issuer_url_check("https://a.example/!~?a=b", "it", &why), OK);
+    for (size_t i = 0; i < sizeof refused / sizeof refused[0]; i++) {
+        if (issuer_url_check(refused[i], "it", &why) != ERROR_INVALID) {
+            fail_msg("%s", refused[i]);
+        }
+    }
+}
+
+static void test_issuer__settings_for_people_are_short_words_beside_a_client(void **state)
+{
+    static const struct {
+        const char *purpose, *key, *value;
+        int width; /* The value is padded to this size. */
+        enum error error;
+    } rows[] = {
+        {"client_id", "client_auth", "post", 0, OK},
+        {"client_id", "client_auth", "auto", 0, OK},
+        {"client_id", "client_auth", "none", 0, ERROR_INVALID},
+        {"client_id", "name_claim", "", 0, ERROR_INVALID},
+        {"client_id", "name_claim", "upn", 255, OK},
+        {"client_id", "name_claim", "upn", 256, ERROR_INVALID},
+        {"audience", "name_claim", "upn", 0, ERROR_INVALID},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        json_t *body = json_pack("{s:s, s:s, s:o}", "url", "https://a.example", rows[i].purpose,
+                                 "us", rows[i].key,
+                                 json_sprintf("%*s", rows[i].width, rows[i].value));
+        struct buffer settings;
+        struct reason why;
+
+        buffer_init(&settings, 1000);
+        if (issuer_settings(body, BYTES_LITERAL("corp"), &settings, &why) != rows[i].error) {
+            fail_msg("%s is '%s' of width %d", rows[i].key, rows[i].value, rows[i].width);
+        }
+        buffer_release(&settings);
+        json_decref(body);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -408,6 +592,15 @@ int main(void)
         cmocka_unit_test(test_rules__claims_compare_whole),
         cmocka_unit_test(test_issuer__needs_a_url_and_a_name_for_us),
         cmocka_unit_test(test_issuer__strangers_are_known_by_the_url),
+        cmocka_unit_test(test_jwk__a_token_without_an_id_needs_a_set_of_one_key),
+        cmocka_unit_test(test_jwt__has_two_objects_and_a_signature),
+        cmocka_unit_test(test_jwt__has_a_greatest_size),
+        cmocka_unit_test(test_rules__a_value_must_be_short_enough_to_match),
+        cmocka_unit_test(test_rules__a_missing_or_too_long_claim_matches_no_pattern),
+        cmocka_unit_test(test_issuer__each_shared_url_has_its_own_preset),
+        cmocka_unit_test(test_issuer__a_url_has_only_printable_ascii_and_no_fragment),
+        cmocka_unit_test(test_issuer__settings_for_people_are_short_words_beside_a_client),
+        cmocka_unit_test(test_jwk__the_cache_gives_each_label_its_own_key),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

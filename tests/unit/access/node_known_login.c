@@ -199,7 +199,37 @@ static void test_known_login__is_that_of_one_header(void **state)
     assert_false(known_login_is(&login, text_of("Basic bm90")));
     assert_false(known_login_is(&login, BYTES_NONE));
     known_login_keep(&login, bytes_of(long_header, sizeof long_header), &check);
+    assert_int_equal(login.header_size, 0);
     assert_false(known_login_is(&login, bytes_of(long_header, sizeof long_header)));
+    assert_false(known_login_is(&login, text_of(HEADER)));
+    credentials_release(&check.credentials);
+}
+
+static void test_known_login__of_a_directory_ends_when_it_must_be_asked_again(void **state)
+{
+    struct known_login login = {.header_size = 0};
+    struct catalog_fixture fixture;
+    struct worker worker;
+
+    (void)state;
+    start(&fixture, &worker);
+    log_in_ann(&fixture, &login);
+    login.until_ms = clock_monotonic_ms() + DAY;
+    assert_int_equal(next_request(&worker, &login, fixture.time_ms), OK);
+    login.until_ms = clock_monotonic_ms();
+    assert_int_equal(next_request(&worker, &login, fixture.time_ms), ERROR_UNAUTHORIZED);
+    end(&fixture, &worker);
+}
+
+/* The next request would not know that the login is offline, and so could approve. */
+static void test_known_login__an_offline_one_is_not_kept(void **state)
+{
+    struct known_login login = {.header_size = 0};
+    struct login_check check = {.is_offline = true};
+
+    (void)state;
+    assert_int_equal(credentials_set(text_of("ann"), text_of("secret"), &check.credentials), OK);
+    known_login_keep(&login, text_of(HEADER), &check);
     assert_false(known_login_is(&login, text_of(HEADER)));
     credentials_release(&check.credentials);
 }
@@ -211,6 +241,8 @@ int main(void)
         cmocka_unit_test(test_known_login__has_the_rights_of_the_moment),
         cmocka_unit_test(test_known_login__ends_with_its_password),
         cmocka_unit_test(test_known_login__is_that_of_one_header),
+        cmocka_unit_test(test_known_login__of_a_directory_ends_when_it_must_be_asked_again),
+        cmocka_unit_test(test_known_login__an_offline_one_is_not_kept),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -281,6 +281,120 @@ static void test_lockout_guard__a_refusal_at_an_older_node_is_not_repeated(void 
     assert_int_equal(directory.n_asked, 1);
 }
 
+static void test_lockout_guard__a_member_counts_each_guess_that_it_agrees_to(void **state)
+{
+    static const struct {
+        const char *guess, *vote;
+        unsigned status;
+    } rows[] = {
+        {"01010000000000000101000000000000", "0000000000000001", 204},
+        {"01010000000000000101000000000000", "0000000000000002", 409},
+        {"01010000000000000201000000000000", "0000000000000003", 204},
+        {"01010000000000000301000000000000", "", 204},
+        {"01010000000000000401000000000000", "", 409},
+        {"02010000000000000101000000000000", "not hex", 0},
+        {"0201", "0000000000000004", 0},
+    };
+    struct lockout_guard *guard = lockout_guard_open();
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct guess_tally tally = {0};
+        uint64_t retry_ms;
+
+        if (lockout_guard_answer(guard, bytes_of_string(rows[i].guess),
+                                 bytes_of_string(rows[i].vote), &tally,
+                                 &retry_ms) != rows[i].status) {
+            fail_msg("%s in vote '%s'", rows[i].guess, rows[i].vote);
+        }
+    }
+    lockout_guard_close(guard);
+}
+
+static void decided_cb(struct guess_vote *vote)
+{
+    *(enum guess_decision *)vote->data = vote->decision;
+}
+
+/* A node without peers decides at once. With is_answered, the directory refuses the password. */
+static enum guess_decision try_alone(struct lockout_guard *guard, uint8_t password,
+                                     bool is_answered)
+{
+    static struct worker worker;
+    enum guess_decision decision = GUESS_NEW;
+    struct guess_vote vote = {.data = &decision,
+                              .guess = {.person = {1, 1}, .password = {password, 1}}};
+
+    lockout_guard_ask(guard, &worker, &vote, decided_cb);
+    if (decision == GUESS_NEW && is_answered) {
+        lockout_guard_settle(&vote, GOSSIP_GUESS_WRONG);
+    }
+    return decision;
+}
+
+static void test_lockout_guard__a_single_node_sends_each_password_once(void **state)
+{
+    struct lockout_guard *guard = lockout_guard_open();
+
+    (void)state;
+    assert_int_equal(try_alone(guard, 1, false), GUESS_NEW);
+    assert_int_equal(try_alone(guard, 1, false), GUESS_WAIT);
+    assert_int_equal(try_alone(guard, 2, true), GUESS_NEW);
+    assert_int_equal(try_alone(guard, 3, true), GUESS_NEW);
+    assert_int_equal(try_alone(guard, 3, true), GUESS_KNOWN);
+    assert_int_equal(try_alone(guard, 4, true), GUESS_WAIT);
+    lockout_guard_close(guard);
+}
+
+static void test_lockout_guard__members_that_are_down_have_no_share(void **state)
+{
+    (void)state;
+    try_without(0, 2 | 4, 1);
+    try_without(0, 2 | 4, 2);
+    assert_int_equal(directory.n_asked, 1);
+}
+
+static void test_lockout_guard__a_refusal_that_only_other_members_know_counts(void **state)
+{
+    const struct guess guess = {.person = {1, 1}, .password = {1, 1}};
+    uint64_t begun_ms;
+
+    (void)state;
+    for (unsigned node = 1; node < NODES; node++) {
+        lockout_guard_hear(guard_of(&cluster.nodes[node]), (const uint8_t *)&guess,
+                           GOSSIP_GUESS_WRONG);
+    }
+    /* If both are too slow to answer, they count as absent. */
+    begun_ms = clock_monotonic_ms();
+    assert_true(try(0, 1, 1) == GUESS_KNOWN || clock_monotonic_ms() - begun_ms >= PEER_CONNECT_MS);
+}
+
+/* The tally of a round may be out of date, because the person has logged in meanwhile. */
+static void test_lockout_guard__a_password_that_worked_gets_another_round(void **state)
+{
+    static struct worker worker;
+    struct lockout_guard *guard = lockout_guard_open();
+    enum guess_decision decision = GUESS_WAIT;
+    struct guess_vote vote = {.data = &decision,
+                              .guess = {.person = {1, 1}, .password = {RIGHT, 1}},
+                              .until_ms = UINT64_MAX};
+    struct guess wrong = vote.guess;
+
+    (void)state;
+    assert_int_equal(uv_loop_init(&worker.loop), 0);
+    lockout_guard_hear(guard, (const uint8_t *)&vote.guess, GOSSIP_GUESS_WORKED);
+    for (uint8_t i = 1; i <= FAILED_ATTEMPTS_MAX + 1; i++) {
+        wrong.password[0] = i;
+        lockout_guard_hear(guard, (const uint8_t *)&wrong, GOSSIP_GUESS_WRONG);
+    }
+    lockout_guard_ask(guard, &worker, &vote, decided_cb);
+    lockout_guard_hear(guard, (const uint8_t *)&wrong, GOSSIP_GUESS_WORKED);
+    assert_int_equal(uv_run(&worker.loop, UV_RUN_DEFAULT), 0);
+    assert_int_equal(decision, GUESS_NEW);
+    assert_int_equal(uv_loop_close(&worker.loop), 0);
+    lockout_guard_close(guard);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -300,10 +414,18 @@ int main(void)
             test_lockout_guard__both_sides_of_a_split_let_no_more_through, setup, cluster_teardown),
         cmocka_unit_test_setup_teardown(
             test_lockout_guard__a_login_ends_the_wrong_ones_at_all_nodes, setup, cluster_teardown),
+        cmocka_unit_test_setup_teardown(test_lockout_guard__members_that_are_down_have_no_share,
+                                        setup, cluster_teardown),
+        cmocka_unit_test_setup_teardown(
+            test_lockout_guard__a_refusal_that_only_other_members_know_counts, setup,
+            cluster_teardown),
         cmocka_unit_test(test_lockout_guard__gossip_needs_one_vote_for_each_event),
         cmocka_unit_test_setup_teardown(
             test_lockout_guard__a_refusal_at_an_older_node_is_not_repeated, setup,
             cluster_teardown),
+        cmocka_unit_test(test_lockout_guard__a_member_counts_each_guess_that_it_agrees_to),
+        cmocka_unit_test(test_lockout_guard__a_single_node_sends_each_password_once),
+        cmocka_unit_test(test_lockout_guard__a_password_that_worked_gets_another_round),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

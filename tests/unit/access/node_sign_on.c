@@ -5,7 +5,7 @@
 #include "node/access/issuers/issuer.h"
 #include "node/access/issuers/refusal.h"
 #include "node/access/issuers/sign_on_claims.h"
-#include "tests/lib/test.h"
+#include "tests/lib/access_fixture.h"
 
 #include <jansson.h>
 #include <string.h>
@@ -43,8 +43,6 @@ static void test_sign_on__asks_for_what_an_id_token_leaves_out(void **state)
     }
 }
 
-/* Wherever a secret, a line's end or a cut falls, the quote is one short line without the secret.
- */
 static void test_sign_on__an_address_keeps_its_own_decision(void **state)
 {
     static const struct {
@@ -71,6 +69,8 @@ static void test_sign_on__an_address_keeps_its_own_decision(void **state)
     }
 }
 
+/* Wherever a secret, a line's end or a cut falls, the quote is one short line without the secret.
+ */
 static void test_sign_on__quotes_are_safe(void **state)
 {
     static const char *const secrets[] = {"", "s3cr3t-s3cr3t", NULL};
@@ -91,12 +91,63 @@ static void test_sign_on__quotes_are_safe(void **state)
     }
 }
 
+static void test_sign_on__userinfo_fills_gaps_only_for_the_same_person(void **state)
+{
+    json_t *claims = access_json("{'sub':'7','name':'uma','groups':null,'realm':{'id':1}}");
+    json_t *other = access_json("{'sub':'8','groups':['admins']}");
+    json_t *own = access_json("{'sub':'7','name':'x','groups':['a'],'realm':{'id':2,'roles':[]}}");
+    json_t *expected =
+        access_json("{'sub':'7','name':'uma','groups':['a'],'realm':{'id':1,'roles':[]}}");
+
+    (void)state;
+    assert_false(sign_on_claims_add(claims, other));
+    assert_true(sign_on_claims_add(claims, own));
+    assert_true(json_equal(claims, expected));
+    json_decref(claims);
+    json_decref(other);
+    json_decref(own);
+    json_decref(expected);
+}
+
+/* Only a refusal of the person may end that person's access. */
+static void test_sign_on__a_refusal_is_an_outage_our_fault_or_the_persons(void **state)
+{
+    static const struct {
+        unsigned status;
+        const char *code;
+        enum failure_kind kind;
+    } rows[] = {
+        {500, "invalid_grant", FAILURE_SILENT},
+        {429, "", FAILURE_SILENT},
+        {408, "", FAILURE_SILENT},
+        {400, "temporarily_unavailable", FAILURE_SILENT},
+        {400, "server_error", FAILURE_SILENT},
+        {404, "", FAILURE_SETUP},
+        {400, "invalid_client", FAILURE_SETUP},
+        {400, "unauthorized_client", FAILURE_SETUP},
+        {400, "unsupported_grant_type", FAILURE_SETUP},
+        {401, "access_denied", FAILURE_SETUP},
+        {401, "invalid_grant", FAILURE_PERSON},
+        {400, "invalid_grant", FAILURE_PERSON},
+        {403, "access_denied", FAILURE_PERSON},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        if (refusal_kind(rows[i].status, bytes_of_string(rows[i].code)) != rows[i].kind) {
+            fail_msg("%u %s", rows[i].status, rows[i].code);
+        }
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_sign_on__asks_for_what_an_id_token_leaves_out),
         cmocka_unit_test(test_sign_on__an_address_keeps_its_own_decision),
         cmocka_unit_test(test_sign_on__quotes_are_safe),
+        cmocka_unit_test(test_sign_on__userinfo_fills_gaps_only_for_the_same_person),
+        cmocka_unit_test(test_sign_on__a_refusal_is_an_outage_our_fault_or_the_persons),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

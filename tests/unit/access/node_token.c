@@ -235,6 +235,7 @@ static void test_token__scopes_are_cut_to_what_is_allowed(void **state)
     assert_int_equal(json_array_size(access), 3);
     assert_true(token_covers(access, "repository", text_of("a/b"), "pull"));
     assert_false(token_covers(access, "repository", text_of("a/b"), "push"));
+    assert_false(token_covers(access, "repository", text_of("a/b"), "delete"));
     assert_false(token_covers(access, "repository", text_of("a"), "pull"));
     assert_true(token_names(access, "repository", text_of("secret")));
     assert_false(token_covers(access, "repository", text_of("secret"), "pull"));
