@@ -52,8 +52,9 @@ struct buffer evidence_command(struct catalog_fixture *fixture, const struct dig
                                    .n_facts = found->signer != NULL || found->is_unsigned,
                                    .refused = &refused,
                                    .n_refused = found->signer == NULL && !found->is_unsigned};
-    struct finding_record record = {text_of("shop"), *trust, *subject,
-                                    *evidence,       &facts, found->level};
+    const char *pipeline = found->pipeline != NULL ? found->pipeline : "shop";
+    struct finding_record record = {text_of(pipeline), *trust, *subject,
+                                    *evidence,         &facts, found->level};
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 

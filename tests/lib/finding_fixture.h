@@ -43,6 +43,7 @@ struct found {
     const char *statement; /* The signed statement; NULL: none. */
     bool is_unsigned;      /* The fact has no signer. */
     unsigned level;        /* The feature level that the verifier saw; 0: the first. */
+    const char *pipeline;  /* The one whose keys verified it; NULL: shop. */
 };
 
 /* The command that records what a verifier found in a piece of evidence. */

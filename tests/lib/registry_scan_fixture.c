@@ -19,12 +19,15 @@ static struct scanner_record trivy(void)
                                    .database_max_age_ms = SCANNER_DATABASE_AGE_DEFAULT_MS};
 }
 
-void scanner_cover(struct catalog_fixture *fixture, const char *pattern)
+void scanner_put(struct catalog_fixture *fixture, const char *name, const char *key,
+                 const char *pattern)
 {
     struct buffer command = fixture_command(), patterns = fixture_command();
     struct command_id id = fixture_id(fixture);
     struct scanner_record scanner = trivy();
 
+    scanner.name = text_of(name);
+    scanner.key = text_of(key);
     pack_array(&patterns, 1);
     pack_text(&patterns, pattern);
     scanner.repositories = buffer_view(&patterns);
@@ -33,7 +36,13 @@ void scanner_cover(struct catalog_fixture *fixture, const char *pattern)
     assert_int_equal(fixture_apply(fixture, &command), OK);
 }
 
-void scanner_find(struct catalog_fixture *fixture, const struct digest *image, const char *details)
+void scanner_cover(struct catalog_fixture *fixture, const char *pattern)
+{
+    scanner_put(fixture, "trivy", "key", pattern);
+}
+
+void scanner_find_as(struct catalog_fixture *fixture, const char *name, const struct digest *image,
+                     const char *details)
 {
     struct kept_result result = {.tool_version = text_of("1"),
                                  .database_ms = fixture->time_ms,
@@ -43,8 +52,14 @@ void scanner_find(struct catalog_fixture *fixture, const struct digest *image, c
     struct command_id id = fixture_id(fixture);
     struct scanner_record scanner = trivy();
 
+    scanner.name = text_of(name);
     command_scan_result(&command, &id, scanner.name, &scanner, image, &result);
     assert_int_equal(fixture_apply(fixture, &command), OK);
+}
+
+void scanner_find(struct catalog_fixture *fixture, const struct digest *image, const char *details)
+{
+    scanner_find_as(fixture, "trivy", image, details);
 }
 
 struct digest scanner_hand_in_blob(struct catalog_fixture *fixture, const struct digest *image,

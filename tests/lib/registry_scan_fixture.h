@@ -23,6 +23,12 @@ struct digest scanner_hand_in_blob(struct catalog_fixture *fixture, const struct
 void scanner_give_up(struct catalog_fixture *fixture, const struct digest *image,
                      const char *cause);
 
+/* As scanner_cover() and scanner_find(), for a scanner of any name. Results need the key "key". */
+void scanner_put(struct catalog_fixture *fixture, const char *name, const char *key,
+                 const char *pattern);
+void scanner_find_as(struct catalog_fixture *fixture, const char *name, const struct digest *image,
+                     const char *details);
+
 /* Push an image that runs; tag NULL: none. */
 struct digest runnable_image(struct catalog_fixture *fixture, const char *repository,
                              const char *name, const char *tag);
