@@ -12,6 +12,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/table.h"
+#include "tests/lib/gate_query.h"
 #include "tests/lib/promotion_fixture.h"
 #include "tests/lib/signing_key_fixture.h"
 #include "tests/lib/site_fixture.h"
@@ -188,7 +189,7 @@ static void test_drill__the_newest_hundred_are_kept(void **state)
     catalog_read_end(&txn);
 }
 
-static void guard(struct catalog_fixture *fixture)
+static void guard_pauses(struct catalog_fixture *fixture)
 {
     assert_int_equal(shop_gate(fixture, "\"type\":\"drill\",\"kinds\":[\"pause\"],"
                                         "\"maxAge\":\"2h\",\"maxWriteGap\":\"100ms\""),
@@ -215,7 +216,7 @@ static void test_gate_drill__wants_one_that_is_fresh_passed_and_quick(void **sta
     put.tags = &tag;
     put.n_tags = 1;
     assert_int_equal(fixture_put(fixture, &put), OK);
-    guard(fixture);
+    guard_pauses(fixture);
     make_key(fixture, key);
     assert_string_equal(attempt(fixture, "1"), "DRILL_MISSING");
     assert_int_equal(record(fixture, "a", key, RESULT(true, 0, 200)), OK);
@@ -256,7 +257,7 @@ static void test_gate_drill__wants_proof_and_knows_hangs_from_its_level_on(void 
     assert_int_equal(shop_gate(fixture, sites), ERROR_INVALID);
     assert_int_equal(shop_gate(fixture, hangs), ERROR_INVALID);
     assert_int_equal(shop_gate(fixture, zone), ERROR_INVALID);
-    guard(fixture);
+    guard_pauses(fixture);
     make_key(fixture, key);
     assert_int_equal(record(fixture, "a", key, UNPROVEN), OK);
     assert_string_equal(attempt(fixture, "1"), "");
@@ -290,7 +291,7 @@ static void test_gate_drill__ignores_other_clusters_from_its_level_on(void **sta
     uint8_t key[SIGNATURE_KEY_SIZE];
 
     push(fixture, "image");
-    guard(fixture);
+    guard_pauses(fixture);
     make_key(fixture, key);
     assert_int_equal(record(fixture, "a", key, ELSEWHERE(true)), OK);
     assert_string_equal(attempt(fixture, "1"), "");
@@ -386,6 +387,52 @@ static void test_gate_drill__wants_a_rehearsal_of_the_current_standby_site(void 
     assert_string_equal(attempt(fixture, "3"), "");
 }
 
+#define QUICK_AND_SLOW                                                                             \
+    "{" HERE "\"proven\":true,\"lost\":0,\"not_linearizable\":0,\"passed\":true,\"stale\":0,"      \
+    "\"steps\":[{\"kind\":\"handover\",\"read_gap_ms\":5,\"write_gap_ms\":100},"                   \
+    "{\"kind\":\"pause\",\"read_gap_ms\":5,\"write_gap_ms\":101}]}"
+#define OF_KINDS(kinds, gap)                                                                       \
+    "'type':'drill','maxAge':'2h','maxWriteGap':'" gap "','kinds':[" kinds "]"
+
+static void test_gate_drill__judges_each_kind_by_its_own_steps(void **state)
+{
+    static const struct {
+        const char *gate, *code, *named;
+    } rows[] = {
+        {OF_KINDS("'handover'", "100ms"), "", "handover"},
+        {OF_KINDS("'handover','pause'", "101ms"), "", "pause"},
+        {OF_KINDS("'handover','pause'", "100ms"), "DRILL_TOO_SLOW", "pause"},
+        {OF_KINDS("'pause','handover'", "100ms"), "DRILL_TOO_SLOW", "pause"},
+        {OF_KINDS("'pause','partition'", "100ms"), "DRILL_TOO_SLOW", "pause"},
+    };
+    struct catalog_fixture *fixture = *state;
+    uint8_t key[SIGNATURE_KEY_SIZE];
+
+    push(fixture, "image");
+    make_key(fixture, key);
+    assert_int_equal(record(fixture, "a", key, QUICK_AND_SLOW), OK);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct gate_outcome outcome;
+
+        query_guard(fixture, rows[i].gate);
+        outcome = query_web(fixture);
+        query_expect_code(rows[i].gate, outcome, rows[i].code);
+        query_expect_named(outcome.text, rows[i].named);
+    }
+}
+
+static void test_gate_drill__takes_no_rehearsal_without_a_standby_site(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    uint8_t key[SIGNATURE_KEY_SIZE];
+
+    push(fixture, "image");
+    make_key(fixture, key);
+    query_guard(fixture, OF_KINDS("'standby'", "1s"));
+    assert_int_equal(record(fixture, "a", key, REHEARSAL_OF("")), OK);
+    query_expect_code("no site", query_web(fixture), "DRILL_MISSING");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -407,6 +454,8 @@ int main(void)
             shop_teardown),
         cmocka_unit_test_setup_teardown(test_gate_drill__ignores_other_clusters_from_its_level_on,
                                         setup_before_proofs, shop_teardown),
+        SHOP_TEST(test_gate_drill__judges_each_kind_by_its_own_steps),
+        SHOP_TEST(test_gate_drill__takes_no_rehearsal_without_a_standby_site),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

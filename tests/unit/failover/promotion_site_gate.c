@@ -6,6 +6,7 @@
 #include "store/catalog/content/bucket_record.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/settings.h"
+#include "tests/lib/gate_query.h"
 #include "tests/lib/promotion_fixture.h"
 #include "tests/lib/site_fixture.h"
 
@@ -79,16 +80,15 @@ static void store_prod_as(struct catalog_fixture *fixture, enum content_store st
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 
-    command_settings_put(&command, &id, text_of("admin"), text_of("prod/**"),
+    command_settings_put(&command, &id, text_of("admin"), text_of("prod/shop/web"),
                          &(struct replication_setting){3, 2, store});
     assert_int_equal(fixture_apply(fixture, &command), OK);
 }
 
-static void test_site_gate__fails_for_a_target_that_is_only_in_the_bucket(void **state)
+static void add_bucket_and_standby_site(struct catalog_fixture *fixture)
 {
     const struct bucket_record bucket = {text_of("images"), text_of("a"), text_of("http://[::1]:9"),
                                          text_of("eu"), .keep_deleted_ms = 24 * HOUR_MS};
-    struct catalog_fixture *fixture = *state;
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 
@@ -96,11 +96,75 @@ static void test_site_gate__fails_for_a_target_that_is_only_in_the_bucket(void *
     assert_int_equal(fixture_apply(fixture, &command), OK);
     assert_int_equal(site_create(fixture, "dr", 0), OK);
     site_join(fixture, STANDBY, (struct label_change){.site = "dr"});
+}
+
+static void test_site_gate__fails_for_a_target_that_is_only_in_the_bucket(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+
+    add_bucket_and_standby_site(fixture);
     store_prod_as(fixture, STORE_BUCKET);
     assert_string_equal(gate_says(fixture, "\"sites\":[\"dr\"]", 3), "SITE_KEEPS_NO_COPY");
     assert_string_equal(gate_says(fixture, "\"sites\":[\"main\"]", 3), "");
     store_prod_as(fixture, STORE_BOTH);
     assert_string_equal(gate_says(fixture, "\"sites\":[\"dr\"]", 3), "");
+}
+
+static void copy_to_standby(struct catalog_fixture *fixture, const char *manifest)
+{
+    const char *const contents[] = {manifest, "config", "a"};
+
+    for (size_t i = 0; i < sizeof contents / sizeof contents[0]; i++) {
+        const struct digest digest = digest_of_text(contents[i]);
+
+        site_hold(fixture, STANDBY, &digest, true);
+    }
+}
+
+static void test_site_gate__checks_the_store_of_each_target_at_each_site(void **state)
+{
+    static const char *const gates[] = {"'type':'replicated','sites':['main','dr']",
+                                        "'type':'replicated','sites':['dr','main']"};
+    static const struct query releases[] = {{{"dev/shop/api:1.0", WEB ":1.0"}},
+                                            {{WEB ":1.0", "dev/shop/api:1.0"}}};
+    struct catalog_fixture *fixture = *state;
+
+    add_bucket_and_standby_site(fixture);
+    (void)query_push(fixture, (struct query_manifest){"image", WEB, "1.0"});
+    (void)query_push(fixture, (struct query_manifest){"image", "dev/shop/api", "1.0"});
+    copy_to_standby(fixture, "image");
+    for (size_t i = 0; i < 4; i++) {
+        struct gate_outcome outcome;
+
+        query_guard(fixture, gates[i / 2]);
+        store_prod_as(fixture, STORE_BOTH);
+        query_expect_code(gates[i / 2], query_decide(fixture, releases[i % 2]), "");
+        store_prod_as(fixture, STORE_BUCKET);
+        outcome = query_decide(fixture, releases[i % 2]);
+        query_expect_code(gates[i / 2], outcome, "SITE_KEEPS_NO_COPY");
+        query_expect_named(outcome.text, "prod/shop/web");
+    }
+}
+
+static void test_site_gate__a_rollback_waits_for_each_site_that_has_nodes(void **state)
+{
+    static const char *const gates[] = {"'type':'replicated','sites':['main','dr']",
+                                        "'type':'replicated','sites':['gone','dr']"};
+    const struct query rollback = {{"prod/shop/web:1.0+stable"}, KIND_ROLLBACK};
+    struct catalog_fixture *fixture = *state;
+
+    query_guard(fixture, "'type':'replicated','nodes':2");
+    (void)query_push(fixture, (struct query_manifest){"good", WEB, "1.0"});
+    (void)query_push(fixture, (struct query_manifest){"bad", WEB, "2.0"});
+    query_promote(fixture, (struct query){{WEB ":1.0+stable"}});
+    query_promote(fixture, (struct query){{WEB ":2.0+stable"}});
+    add_bucket_and_standby_site(fixture);
+    for (size_t i = 0; i < 2; i++) {
+        query_guard(fixture, gates[i]);
+        query_expect(gates[i], query_decide(fixture, rollback), GATE_PENDING, "SITE_BEHIND");
+    }
+    copy_to_standby(fixture, "good");
+    query_expect_code("with copies", query_decide(fixture, rollback), "");
 }
 
 int main(void)
@@ -110,6 +174,12 @@ int main(void)
                                         shop_teardown),
         cmocka_unit_test_setup_teardown(
             test_site_gate__fails_for_a_target_that_is_only_in_the_bucket, shop_setup,
+            shop_teardown),
+        cmocka_unit_test_setup_teardown(
+            test_site_gate__checks_the_store_of_each_target_at_each_site, shop_setup,
+            shop_teardown),
+        cmocka_unit_test_setup_teardown(
+            test_site_gate__a_rollback_waits_for_each_site_that_has_nodes, shop_setup,
             shop_teardown),
     };
 

@@ -5,6 +5,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "promotion/evaluation/evaluate.h"
+#include "promotion/gates/gate_kind.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
@@ -101,11 +102,74 @@ static void test_brief__does_not_change_with_each_second(void **state)
     expect_short(fixture, "tags", "passes");
 }
 
+/* The view of one of the checks that every promotion has. */
+static json_t *brief_of(struct gate_outcome outcome)
+{
+    json_t *view = json_object();
+
+    gate_brief(&(struct gate_input){.gate = NULL}, &outcome, view);
+    return view;
+}
+
+static void test_brief__differs_with_the_result_and_the_code(void **state)
+{
+    static const struct gate_outcome outcomes[] = {
+        {.result = GATE_PASS, .code = ""},
+        {.result = GATE_PASS, .code = "NOT_APPLICABLE"},
+        {.result = GATE_OVERRIDDEN, .code = "IMAGE_GREW"},
+        {.result = GATE_FAIL, .code = "IMAGE_GREW"},
+        {.result = GATE_FAIL, .code = "TAG_MOVED"},
+        /* A code without words of its own is spelled out. */
+        {.result = GATE_FAIL, .code = "image grew"},
+    };
+    json_t *seen = json_object();
+
+    (void)state;
+    for (size_t i = 0; i < sizeof outcomes / sizeof outcomes[0]; i++) {
+        json_t *view = brief_of(outcomes[i]);
+
+        json_object_set_new(seen, json_string_value(json_object_get(view, "short")), view);
+        assert_int_equal(json_object_size(seen), i + 1);
+    }
+    json_decref(seen);
+}
+
+static void test_brief__has_the_findings_but_not_the_image(void **state)
+{
+    json_t *view = brief_of((struct gate_outcome){.result = GATE_FAIL,
+                                                  .code = "VULNERABILITY_DENIED",
+                                                  .text = "dev/shop/web: CVE-2026-1111 is denied",
+                                                  .finding_at = strlen("dev/shop/web: ")});
+    const char *text = json_string_value(json_object_get(view, "short"));
+
+    (void)state;
+    assert_non_null(strstr(text, "CVE-2026-1111"));
+    assert_null(strstr(text, "shop/"));
+    assert_null(json_object_get(view, "cause"));
+    json_decref(view);
+}
+
+static void test_brief__has_the_cause_of_a_freeze_without_its_count(void **state)
+{
+    json_t *view = brief_of((struct gate_outcome){.result = GATE_FAIL,
+                                                  .code = "FROZEN",
+                                                  .text = "an incident; 1 of 2 exemptions",
+                                                  .tally_at = strlen("an incident")});
+
+    (void)state;
+    assert_non_null(json_object_get(view, "cause"));
+    assert_string_equal(json_string_value(json_object_get(view, "cause")), "an incident");
+    json_decref(view);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         SHOP_TEST(test_brief__counts_approvals),
         SHOP_TEST(test_brief__does_not_change_with_each_second),
+        cmocka_unit_test(test_brief__differs_with_the_result_and_the_code),
+        cmocka_unit_test(test_brief__has_the_findings_but_not_the_image),
+        cmocka_unit_test(test_brief__has_the_cause_of_a_freeze_without_its_count),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -53,6 +53,7 @@ static void test_chart_list__reports_the_line_that_it_cannot_read(void **state)
         {"- image: a # b\xe2\x80\xa8- image: b", 1},
         {"- image:\n    a", 1},
         {"- image: *a", 1},
+        {"- image:a", 1},
         {"- image: a#b", 1},
         {"- image: 'a\"", 1},
         {"- image: a:", 1},
