@@ -175,7 +175,7 @@ static void check_required(struct annotations_walk *walk)
     char place[300];
 
     name_place(walk, "", place);
-    if (walk->n_images == 0 || !walk->asks_images) {
+    if (walk->n_images == 0) {
         note_lacking(walk, walk->of_root, bytes_of_string(place));
     }
     json_object_foreach((json_t *)(uintptr_t)walk->settings->require, name, value)
