@@ -438,9 +438,7 @@ static void restore_items(struct releases *releases, const struct promotion *rol
 bool releases_advance(struct releases *releases, const struct promotion *promotion,
                       uint64_t time_ms)
 {
-    if (!promotion_is(promotion, KIND_ROLLBACK)) {
-        return enter_items(releases, promotion, time_ms);
-    }
+    /* Only a rollback has items that leave, or a revision to restore. */
     for (size_t i = promotion->n_items; i < promotion_size(promotion); i++) {
         const struct promotion_item *item = &promotion->items[i];
 
