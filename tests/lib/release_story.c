@@ -1,15 +1,18 @@
 #include "tests/lib/release_story.h"
+#include "promotion/automatic/automatic_watch.h"
+#include "store/catalog/content/collection.h"
 
 #include "promotion/changes/import.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
-#include "tests/lib/keep_fixture.h"
+#include "tests/lib/prune_fixture.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define SET_MAX 4
+#define SET_MAX       4
+#define PUSH_TAGS_MAX 1000
 
 static void put_pipeline(struct story *story, bool is_open)
 {
@@ -22,7 +25,8 @@ static void put_pipeline(struct story *story, bool is_open)
              "{\"name\":\"prod\",\"repos\":\"prod/shop/*\",\"write\":\"promotion-only\","
              "\"from\":\"test\"%s}]}",
              story->is_forward_only ? "\"forwardOnly\":true," : "",
-             is_open ? "open" : "promotion-only", story->settings, story->prod_settings);
+             is_open ? "open" : "promotion-only", is_open ? "" : story->settings,
+             story->prod_settings);
     if (shop_pipeline(&story->fixture, "shop", document) != OK) {
         fail_msg("the pipeline was refused: %s", story->fixture.result.why.text);
     }
@@ -41,9 +45,12 @@ struct story *story_open(unsigned level, const char *test, const char *prod)
 
 struct story *story_tell(const char *settings, const char *steps)
 {
-    struct story *story = story_open(SHOP_LEVEL_OWN, settings != NULL ? settings : "", "");
+    bool has_level = bytes_starts_with(text_of(steps), BYTES_LITERAL("level "));
+    unsigned level = has_level ? (unsigned)strtoul(steps + strlen("level "), NULL, 10)
+                               : SHOP_LEVEL_OWN;
+    struct story *story = story_open(level, settings != NULL ? settings : "", "");
 
-    story_play(story, steps);
+    story_play(story, has_level ? strchr(steps, ':') + 1 : steps);
     return story;
 }
 
@@ -167,6 +174,25 @@ struct release_result story_request(struct story *story, const char *step)
     return story->last;
 }
 
+static void push_numbered(struct story *story, const struct mention *image, const char *pattern)
+{
+    static char names[PUSH_TAGS_MAX][32];
+    static struct bytes tags[PUSH_TAGS_MAX];
+    struct manifest_put put = fixture_put_of(image->repository, image->name);
+    int size = (int)strcspn(pattern, "{");
+    unsigned n = (unsigned)strtoul(pattern + size + 1, NULL, 10);
+
+    put.tags = tags;
+    for (unsigned i = 1; i <= n; i++) {
+        snprintf(names[put.n_tags], sizeof names[0], "%.*s%04u", size, pattern, i);
+        tags[put.n_tags] = text_of(names[put.n_tags]);
+        if (++put.n_tags == PUSH_TAGS_MAX || i == n) {
+            assert_int_equal(fixture_put(&story->fixture, &put), OK);
+            put.n_tags = 0;
+        }
+    }
+}
+
 static void push_image(struct story *story, const struct mention *image)
 {
     struct promotion_request_item item = {.n_tags = 0};
@@ -176,7 +202,11 @@ static void push_image(struct story *story, const struct mention *image)
     release_split_tags(image->tags, &item);
     for (size_t i = 0; i < item.n_tags; i++) {
         tag_copy(tag, item.tags[i]);
-        (void)fixture_image(&story->fixture, image->repository, image->name, tag);
+        if (strchr(tag, '{') != NULL) {
+            push_numbered(story, image, tag);
+        } else {
+            (void)fixture_image(&story->fixture, image->repository, image->name, tag);
+        }
     }
 }
 
@@ -224,6 +254,52 @@ static void import_web(struct story *story)
     assert_int_equal(shop_result_of(&story->fixture, &command).status, OK);
 }
 
+static void take_automatically(struct catalog_fixture *fixture)
+{
+    struct automatic_watch *watch = automatic_watch_open(fixture->catalog);
+    struct buffer command = fixture_command();
+
+    automatic_watch_follow(watch, fixture->time_ms);
+    fixture->time_ms += HOUR_MS;
+    while (automatic_watch_next(watch, fixture->time_ms, &command)) {
+        const struct shop_result opened = shop_result_of(fixture, &command);
+
+        assert_int_equal(shop_commit(fixture, opened.ids).status, OK);
+        command = fixture_command();
+    }
+    buffer_release(&command);
+    automatic_watch_close(watch);
+}
+
+static void delete_sources(struct story *story, const char *source, const char *target)
+{
+    for (size_t i = 0; i < story->n; i++) {
+        if (shop_has_manifest(&story->fixture, source, &story->digests[i]) &&
+            !shop_has_manifest(&story->fixture, target, &story->digests[i])) {
+            assert_int_equal(fixture_delete_manifest(&story->fixture, source, &story->digests[i]),
+                             OK);
+        }
+    }
+}
+
+static void forget_deleted(struct story *story)
+{
+    struct catalog_fixture *fixture = &story->fixture;
+
+    delete_sources(story, "dev/shop/web", "test/shop/web");
+    delete_sources(story, "dev/shop/api", "test/shop/api");
+    for (unsigned i = 0; i < 2; i++) { /* The links go first, and then the content. */
+        struct buffer command = fixture_command();
+        struct command_id id = fixture_id(fixture);
+
+        fixture->time_ms += MONTH_MS;
+        command_collect(&command, &id, text_of("caisson"), UINT64_MAX, COLLECT_MAX);
+        assert_int_equal(fixture_apply(fixture, &command), OK);
+    }
+    assert_int_equal(keep_history(fixture, 0, MONTH_MS, MONTH_MS), OK);
+    (void)prune_all(fixture);
+}
+
 static void administer(struct story *story, const char *word)
 {
     if (strcmp(word, "upgrade") == 0) {
@@ -232,6 +308,10 @@ static void administer(struct story *story, const char *word)
         (void)release_migrate(&story->fixture, 1000);
     } else if (strcmp(word, "import") == 0) {
         import_web(story);
+    } else if (strcmp(word, "auto") == 0) {
+        take_automatically(&story->fixture);
+    } else if (strcmp(word, "forget") == 0) {
+        forget_deleted(story);
     } else if (strcmp(word, "forward") == 0) {
         story->is_forward_only = true;
         put_pipeline(story, story->is_open);
@@ -344,6 +424,9 @@ struct story_answer story_releases(struct story *story, const char *service, uin
             story_say(&answer, "-%s", story->names[i]);
         }
     }
+    if (all.list.is_incomplete) {
+        story_say(&answer, "...");
+    }
     releases_close(&all);
     story_view_close(&view);
     return answer;
@@ -356,4 +439,24 @@ unsigned story_compare(const char *row, struct story_answer answer, const char *
     }
     print_error("%s: \"%s\" instead of \"%s\"\n", row, answer.text, expected);
     return 1;
+}
+
+void story_check(const struct story_row *rows, size_t n, story_question question)
+{
+    unsigned n_wrong = 0;
+
+    for (const struct story_row *row = rows; row < rows + n; row++) {
+        struct story *story = story_tell(row->settings, row->steps);
+        struct story_answer answer = {""};
+        struct story_view view;
+        char name[STORY_TEXT_MAX];
+
+        story_view_open(story, row->revision, &view);
+        question(&view, story, row->argument, &answer);
+        snprintf(name, sizeof name, "%s (%s)", row->steps, row->argument);
+        n_wrong += story_compare(name, answer, row->answer);
+        story_view_close(&view);
+        story_end(story);
+    }
+    assert_int_equal(n_wrong, 0);
 }

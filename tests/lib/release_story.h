@@ -20,11 +20,15 @@
  *   ~TAG          delete the tag in test
  *   #NAME         delete the image in test
  *   $NAME         push a signature of the image to test, with a tag such as sha256-HEX.sig
- *   =WORD         "=open" and "=close" let test accept pushes and end that, "=forward" sets
- *                 forward_only, "=upgrade" raises the level to 9, "=migrate" migrates, and
- *                 "=import" imports the tags of web from dev
+ *   =open         let test accept pushes, until "=close"; its settings are off meanwhile
+ *   =forward      set forward_only
+ *   =upgrade      raise the level to 9; "=migrate" then records the releases
+ *   =import       import the tags of web from dev
+ *   =auto         commit what the automatic stages take
+ *   =forget       cut the history of the images of web and api that test lacks; it comes last
  *
- * A push or a deletion opens the stage for that moment if it is closed. */
+ * A push or a deletion opens the stage for that moment if it is closed. In a push, a tag such as
+ * "b{3}" stands for b0001, b0002 and b0003. */
 
 #define STORY_IMAGES_MAX 64
 #define STORY_TEXT_MAX   512
@@ -42,7 +46,8 @@ struct story {
 
 /* The arguments are those of release_fixture_open(). Call story_end(). */
 struct story *story_open(unsigned level, const char *test, const char *prod);
-/* Open a story at this program's level, and play these steps. settings may be NULL. */
+/* Open a story and play its steps, which may follow a level, as in "level 8: 1.0.0, 1.1.0".
+ * settings are those of the stage test, and may be NULL. */
 struct story *story_tell(const char *settings, const char *steps);
 void story_end(struct story *story);
 
@@ -76,9 +81,21 @@ struct story_answer {
 void story_say(struct story_answer *answer, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* The service's current releases by name, oldest first. The leader has a '*', the one that the
- * lockfile pins has a '@' if it is another, and withdrawn ones follow with a '-'. */
+ * lockfile pins has a '@' if it is another, and withdrawn ones follow with a '-'. The last word
+ * is "..." if the list is incomplete. */
 struct story_answer story_releases(struct story *story, const char *service, uint64_t revision);
 /* Returns 1 if the answer is wrong, after it has printed the row and both texts. Otherwise 0. */
 unsigned story_compare(const char *row, struct story_answer answer, const char *expected);
+
+/* A question about a story. */
+struct story_row {
+    const char *steps, *argument, *answer;
+    const char *settings; /* As for story_tell(). */
+    uint64_t revision;    /* As for story_view_open(). */
+};
+typedef void (*story_question)(struct story_view *view, const struct story *story,
+                               const char *argument, struct story_answer *answer);
+/* Tell each row's story, and ask the question. Fails after it has printed all wrong answers. */
+void story_check(const struct story_row *rows, size_t n, story_question question);
 
 #endif

@@ -2,7 +2,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/rejections.h"
 #include "promotion/releases/difference.h"
-#include "tests/lib/promotion_fixture.h"
+#include "tests/lib/release_story.h"
 
 #include <string.h>
 
@@ -21,7 +21,7 @@
  *
  * The answer has the change, with "!" if it is blocked. Each offer follows with its tags, "-"
  * before a tag that is left out, "*" if it is another version, and the reason to pass it over. */
-static const struct story {
+static const struct row {
     const char *steps, *answer, *pipeline;
 } stories[] = {
     {"tA=1.0.0+stable", "new 1.0.0"},
@@ -37,6 +37,9 @@ static const struct story {
     {"bA=1.0.0+stable bB=1.1.0+stable bA=1.0.0+stable", "none"},
     {"bA=9fc0a1b bB=0a1b2c3 pA=9fc0a1b", "upgrade! 0a1b2c3(replaced)"},
     {"tA=2.0.0 pA=stable tB=1.1.0 TA", "downgrade! 1.1.0(downgrade)"},
+    {"tB=9fc0a1b bA=1.0.0 pB=9fc0a1b", "different"},
+    {"tA=0.1.0 pA=2.0.0-rc.2+next bB=1.0.0 tC=2.0.0-rc.1+next",
+     "downgrade! 2.0.0-rc.1+next(downgrade)"},
     /* A reproducible revert. */
     {"bA=1.0.0 bB=1.1.0 tA=1.1.1", "upgrade 1.1.1"},
     {"bA=0aaaaaa bB=1bbbbbb tA=2cccccc", "upgrade 2cccccc"},
@@ -46,6 +49,8 @@ static const struct story {
     {"bA=1.2.3-rc.1 tA=1.2.3", "upgrade 1.2.3"},
     {"bA=9fc0a1b tA=1.0.0", "upgrade 1.0.0"},
     {"tA=1.2.3-rc.1 pA=1.2.3", "none"},
+    {"bA=1.0.0 tA=1.1.0 bB=0.9.0", "upgrade 1.1.0"},
+    {"bA=1.0.0 pA=2026.1.1 tA=stable", "none"},
     {"tA=1.0.0 pA=stable", "none"},
     {"bA=1.0.0 tA=1.1.0 xA=1.1.0", "upgrade 1.1.0(rejected)"},
     /* Variants. */
@@ -57,6 +62,7 @@ static const struct story {
     {"bA=1.2.3 bB=1.2.3-alpine PB", "none 1.2.3-alpine(withdrawn)"},
     {"bA=2.0.0 bB=1.8.0-alpine tC=2.0.0-alpine tD=1.9.0-alpine",
      "none 2.0.0-alpine 1.9.0-alpine(not_leading)"},
+    {"bA=2.0.0 tB=1.1.0-alpine pB=1.3.0-alpine tC=1.2.0-alpine", "none 1.2.0-alpine(downgrade)"},
     /* Backports and pre-releases. */
     {"bA=2.0.0+stable tB=1.9.1", "none 1.9.1*(not_leading)"},
     {"bA=2.0.0 tB=1.9.1 tC=2.1.0", "upgrade 2.1.0 1.9.1(not_leading)"},
@@ -75,6 +81,7 @@ static const struct story {
     /* Short tags. */
     {"bA=1.2.3+1.2+1+latest tB=1.2.4+1.2+1+latest", "upgrade 1.2.4+latest+1+1.2"},
     {"bA=1.2.3+1.2 tB=1.3.0+1.3+1", "upgrade 1.3.0+1.3"},
+    {"bB=1.2.3-alpine bA=1.2.3+1.2 tC=1.3.0+1.3", "upgrade 1.3.0+1.3"},
     {"bA=1.2.3 tB=1.2.4+1.2", "upgrade 1.2.4"},
     {"tA=1.3.0-rc.1 pA=1.3.0-rc.1+1 bB=1.2.3 tC=1.2.4+1", "upgrade 1.2.4-1"},
     {"bA=1.2.3+1.2 tB=1.2.4+1.2", "upgrade 1.2.4+1.2", PIPELINE(",\"tags\":{\"version\":\"any\"}")},
@@ -170,26 +177,30 @@ static void print_offer(struct buffer *out, const struct release_offer *offer)
     assert_true((offer->decision == OFFER_INCLUDED) == (offer->why.text[0] == '\0'));
 }
 
-static void print_difference(struct catalog_fixture *fixture, struct buffer *out)
+/* place: that of the source among the stages. The target is the next one. */
+static void print_difference(struct catalog_fixture *fixture, size_t place, struct buffer *out)
 {
     struct release_difference difference;
-    struct releases test, prod;
+    struct releases source, target;
+    const struct stage *from, *to;
     struct pipeline *pipeline;
     struct catalog_txn txn;
 
     catalog_read(fixture->catalog, &txn);
     assert_int_equal(policy_load(&txn, text_of("shop"), &pipeline, NULL), OK);
-    releases_open(&txn, &pipeline->stages[1], text_of("test/shop/web"), &ENVIRONMENT_NOW, &test);
-    releases_open(&txn, &pipeline->stages[2], text_of("prod/shop/web"), &ENVIRONMENT_NOW, &prod);
-    release_difference_open(&test, &prod, &difference);
+    from = &pipeline->stages[place];
+    to = from + 1;
+    releases_open(&txn, from, release_repository(from->name), &ENVIRONMENT_NOW, &source);
+    releases_open(&txn, to, release_repository(to->name), &ENVIRONMENT_NOW, &target);
+    release_difference_open(&source, &target, &difference);
     buffer_print(out, "%s%s", release_change_name(difference.change),
                  difference.is_blocked ? "!" : "");
     for (size_t i = 0; i < difference.n_offers; i++) {
         print_offer(out, &difference.offers[i]);
     }
     release_difference_close(&difference);
-    releases_close(&test);
-    releases_close(&prod);
+    releases_close(&source);
+    releases_close(&target);
     pipeline_release(pipeline);
     catalog_read_end(&txn);
 }
@@ -206,7 +217,7 @@ static void test_difference__stories(void **state)
         shop_open(&fixture);
         play(&fixture, stories[i].steps, stories[i].pipeline);
         buffer_init(&answer, 1024);
-        print_difference(&fixture, &answer);
+        print_difference(&fixture, 1, &answer);
         if (strcmp(buffer_string(&answer), stories[i].answer) != 0) {
             print_error("%s: \"%s\", but expected \"%s\"\n", stories[i].steps,
                         buffer_string(&answer), stories[i].answer);
@@ -243,11 +254,65 @@ static void test_difference__rejections_are_indexed_from_level_9_on(void **state
     }
 }
 
+/* Compares dev with test. The steps are those of release_story.h. */
+static void assert_difference(struct story *story, const char *steps, const char *expected)
+{
+    struct buffer answer;
+
+    story_play(story, steps);
+    buffer_init(&answer, 1024);
+    print_difference(&story->fixture, 0, &answer);
+    if (strcmp(buffer_string(&answer), expected) != 0) {
+        fail_msg("%s: \"%s\", but expected \"%s\"", steps, buffer_string(&answer), expected);
+    }
+    buffer_release(&answer);
+}
+
+static void test_difference__a_rejected_set_counts_until_another_of_its_images_changes(void **state)
+{
+    static const char *const rows[][2] = {{"!1.0.0, !api:2.0.0, ?1.0.0&api:2.0.0", "!api:2.1.0"},
+                                          {"!1.0.0, !zoo:2.0.0, ?1.0.0&zoo:2.0.0", "!zoo:2.1.0"}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct story *story = story_tell(NULL, rows[i][0]);
+
+        shop_user(&story->fixture, "tina", "test/**", ACTION_PULL | ACTION_APPROVE);
+        assert_int_equal(shop_decide(&story->fixture, "tina", story->last.name, false).status, OK);
+        assert_difference(story, "", "new! 1.0.0(rejected)");
+        assert_difference(story, rows[i][1], "new 1.0.0");
+        story_end(story);
+    }
+}
+
+static void test_difference__reads_only_the_first_32_tags_of_an_image(void **state)
+{
+    static const char *const rows[][2] = {
+        {"1.2.3+1.2, !1.2.4, !1.2.4/0x{31}+1.2", "upgrade 1.2.4+1.2"},
+        {"1.2.3+1.2, !1.2.4, !1.2.4/0x{32}+1.2", "upgrade 1.2.4"},
+        {"1.2.3+1.2, ^1.2.3/0x{31}, !1.3.0+1.3", "upgrade 1.3.0+1.3"},
+        {"1.2.3+1.2, ^1.2.3/0x{32}, !1.3.0+1.3", "upgrade 1.3.0"},
+        {"a/0aaaaaa, b/1bbbbbb, !a/0x{31}+2cccccc", "upgrade 2cccccc"},
+        {"a/0aaaaaa, b/1bbbbbb, !a/0x{32}+2cccccc", "upgrade 0x0001"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct story *story = story_tell(NULL, "");
+
+        assert_difference(story, rows[i][0], rows[i][1]);
+        story_end(story);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_difference__stories),
         cmocka_unit_test(test_difference__rejections_are_indexed_from_level_9_on),
+        cmocka_unit_test(
+            test_difference__a_rejected_set_counts_until_another_of_its_images_changes),
+        cmocka_unit_test(test_difference__reads_only_the_first_32_tags_of_an_image),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

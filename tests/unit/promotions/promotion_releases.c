@@ -4,6 +4,7 @@
 
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/releases/kept_tags.h"
+#include "promotion/releases/list_changes.h"
 #include "promotion/releases/lockfile.h"
 #include "promotion/retention/protection.h"
 #include "tests/lib/release_story.h"
@@ -79,6 +80,30 @@ static const struct history {
     {"24.10.0, 24.11.0, 1.0.0, -24.11.0", "*1.0.0 -24.11.0", true},
     {"2.0.0+stable, 1.9.1, -2.0.0, 1.9.2+stable, <3", "*1.9.1 -2.0.0 -1.9.2", true},
     {"2.0.0, 1.9.1, -2.0.0, <2", "*2.0.0 1.9.1", true},
+    /* Several lines, variants and channels. */
+    {"1.5.0, 1.4.2, 1.4.3", "*1.5.0 @1.4.3"},
+    {"1.3.0-alpine, 1.2.0", "1.3.0-alpine *1.2.0"},
+    {"1.0.0, 9fc0a1b, 0a1b2c3", "1.0.0 *0a1b2c3"},
+    {"1.0.0+lts, 1.1.0+stable, 1.2.0", "1.0.0 1.1.0 *1.2.0"},
+    {"1.5.0+stable, 1.4.3+stable", "*1.4.3"},
+    {"0.9.0+old, 1.5.0+stable+lts, 1.4.3+stable", "0.9.0 *1.5.0 @1.4.3"},
+    {"1.9.0+1, 2.5.0+stable+lts, 2.4.3+stable", "1.9.0 *2.5.0 @2.4.3"},
+    {"24.10.0+stable, 24.11.0+stable, 1.0.0+stable, 1.1.0", "1.0.0 *1.1.0"},
+    {"a/stable, b/stable, <-1", "*a -b"},
+    {"1.0.0+1.0+stable, 1.0.1+1.0+stable, <1, 1.1.0", "1.0.0 *1.1.0 -1.0.1", true},
+    {"1.0.0+stable, 1.1.0+next, 1.1.0/stable, 1.2.0+next, <2", "1.0.0 *1.1.0 -1.2.0", true},
+    /* Images that enter together. */
+    {"1.4.0&1.5.0&1.3.0&1.2.0", "*1.5.0"},
+    {"1.5.0&1.4.0", "*1.5.0"},
+    {"1.1.0&1.0.0-alpine", "1.0.0-alpine *1.1.0"},
+    {"2.0.0, 1.1.0-debug&1.0.0-alpine", "*2.0.0 1.0.0-alpine @1.1.0-debug"},
+    /* Another service comes first in each promotion. */
+    {"1.0.0, api:2.0.0&1.1.0", "*1.1.0"},
+    {"api:2.0.0+stable&1.0.0+stable, api:2.1.0+stable&1.1.0+stable, <-*1", "*1.0.0 -1.1.0"},
+    {"api:2.0.0&1.0.0, api:2.1.0&1.1.0, <*1", "*1.0.0 -1.1.0", true},
+    {"api:0.9.0&1.0.0, api:1.0.0&1.0.0-alpine, <*1", "*1.0.0 -1.0.0-alpine", true},
+    {"api:2.0.0&1.0.0+stable, 0.9.1, 1.1.0+next, api:2.1.0&1.1.0/stable, <*3",
+     "0.9.1 *1.0.0 -1.1.0", true},
 };
 
 static void assert_answer(struct story *story, const char *steps, const char *answer,
@@ -91,6 +116,26 @@ static void assert_answer(struct story *story, const char *steps, const char *an
     }
 }
 
+/* If nothing has happened since, the last revision has the releases of today. */
+static void assert_last_revision(struct story *story, const struct history *history)
+{
+    uint64_t last = release_revision(&story->fixture, "test");
+
+    assert_int_equal(
+        story_compare(history->steps, story_releases(story, "web", last), history->answer), 0);
+}
+
+/* Members of version 0.8 do not know these tables. */
+static void assert_nothing_is_recorded(struct story *story)
+{
+    struct catalog_txn txn;
+
+    catalog_read(story->fixture.catalog, &txn);
+    assert_int_equal(table_count(&txn, TABLE_RELEASE_LISTS), 0);
+    assert_int_equal(table_count(&txn, TABLE_WITHDRAWALS), 0);
+    catalog_read_end(&txn);
+}
+
 static void test_releases__follow_the_rules(void **state)
 {
     (void)state;
@@ -99,6 +144,7 @@ static void test_releases__follow_the_rules(void **state)
 
         story_play(story, histories[i].steps);
         assert_answer(story, histories[i].steps, histories[i].answer, "the stored list");
+        assert_last_revision(story, &histories[i]);
         story_end(story);
     }
 }
@@ -116,6 +162,8 @@ static void test_releases__are_the_same_before_and_after_an_upgrade(void **state
         story = story_open(LEVEL_8, "", "");
         story_play(story, history->steps);
         assert_answer(story, history->steps, history->answer, "the replay");
+        assert_last_revision(story, history);
+        assert_nothing_is_recorded(story);
         release_upgrade(&story->fixture);
         assert_answer(story, history->steps, history->answer, "the waiting migration");
         assert_true(release_migrate(&story->fixture, 1) > 0);
@@ -150,16 +198,16 @@ static void test_releases__beyond_the_limits_are_reported(void **state)
     char tag[32];
 
     (void)state;
-    story_play(story, "9.0.0");
+    story_play(story, "8.0.0+lts, 9.0.0"); /* Only its channel keeps the first one current. */
     for (unsigned i = 1; i <= RELEASE_LINES_MAX; i++) {
         release_read_list(&story->fixture, "test", 0, &list);
-        assert_int_equal(list.n, i);
+        assert_int_equal(list.n, i + 1);
         assert_false(list.is_incomplete);
         snprintf(tag, sizeof tag, "1.0.0-os%c%c", 'a' + i / 26, 'a' + i % 26);
         story_play(story, tag);
     }
     release_read_list(&story->fixture, "test", 0, &list);
-    assert_int_equal(list.n, RELEASE_LINES_MAX);
+    assert_int_equal(list.n, RELEASE_LINES_MAX + 1);
     assert_true(list.is_incomplete);
     assert_string_equal(release_list_leader(&list)->version, "9.0.0");
     story_end(story);
@@ -248,6 +296,7 @@ static void test_retention__keeps_patches_only_while_a_rollback_needs_them(void 
         {"1.0.0+1.0, 1.0.1+1.0, 1.0.2+1.0, 1.1.0+1.1", "-yyy", "yyyy"},
         {"1.0.0+1.0, 1.0.1+1.0, 1.0.2+1.0, 1.1.0+1.1, 1.2.0+1.2", "---yy", "yy-yy"},
         {"1.0.0+lts, 1.0.1+lts, 1.1.0, 1.2.0, 1.3.0", "yy-yy", "yy-yy"},
+        {"1.0.0, 1.1.0, 1.2.0, <1, <3", "y-y", "y-y"},
     };
 
     (void)state;
@@ -407,6 +456,7 @@ static void test_rollback__names_the_tags_that_stay_on_withdrawn_releases(void *
         {"1.0.0, 1.1.0, <1, 1.2.0, 1.3.0", "<<4", ""},
         {"1.0.0+stable, 1.1.0, 1.1.0/stable", "<<2", "1.1.0 "},
         {"1.0.0, 1.1.0, <1", "<2", "1.0.0 "},
+        {"api:2.0.0+stable&1.0.0, api:2.1.0+stable&1.1.0+stable", "<*1", "1.1.0 ~stable "},
     };
 
     (void)state;
