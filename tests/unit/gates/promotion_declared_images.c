@@ -6,6 +6,7 @@
 #include "promotion/retention/protection.h"
 #include "store/catalog/content/artifact_kind.h"
 #include "tests/lib/promotion_fixture.h"
+#include "tests/lib/release_story.h"
 
 #include <stdio.h>
 
@@ -98,10 +99,128 @@ static void test_declared_images__stay_while_their_chart_is_in_the_stage(void **
     }
 }
 
+/* --- the limits of the search ----------------------------------------------------------------- */
+
+/* In these stories, only a chart can keep the image "a" of web. */
+#define REPLACED "=open, ^a/1.0.0, ^b/1.1.0"
+
+/* A chart that declares the image, and has this many bytes of other annotations. */
+static void put_large_chart(struct story *story, const char *image, int padding)
+{
+    struct manifest_put put = fixture_put_of("test/shop/chart", "chart");
+    struct buffer annotations = fixture_command();
+
+    buffer_print(&annotations, "{\"images\":\"- image: %s\"%*s}", image, padding, "");
+    put.artifact_type = text_of(ARTIFACT_CHART);
+    put.annotations = buffer_view(&annotations);
+    assert_int_equal(fixture_put(&story->fixture, &put), OK);
+    buffer_release(&annotations);
+}
+
+static enum keep_reason reason_once_closed(struct story *story)
+{
+    struct protection protection;
+    enum keep_reason reason;
+    struct catalog_txn txn;
+
+    story_play(story, "=close");
+    catalog_read(story->fixture.catalog, &txn);
+    protection_open(&txn, release_repository("test"), story->fixture.time_ms, &protection);
+    reason = protection_find(&protection, text_of("1.0.0"), story->digests, NULL);
+    protection_close(&protection);
+    catalog_read_end(&txn);
+    return reason;
+}
+
+static void test_declared_images__are_all_images_if_the_charts_are_too_large(void **state)
+{
+    static const struct {
+        const char *name, *image;
+        int padding;
+        const char *tags;
+        enum keep_reason reason;
+    } rows[] = {
+        {"the fourth tag is a chart", "test/shop/web:1.0.0", 0, "^chart:x/a{3}, ^chart:chart/b{1}",
+         KEEP_REASON_STAGE},
+        {"the fifth tag is a chart", "test/shop/web:1.0.0", 0, "^chart:x/a{4}, ^chart:chart/b{1}",
+         KEEP_REASON_NONE},
+        {"charts within the limit", "test/shop/web:1.1.0", 256000, "^chart:chart/b{49}",
+         KEEP_REASON_NONE},
+        {"charts beyond the limit", "test/shop/web:1.1.0", 256000, "^chart:chart/b{50}",
+         KEEP_REASON_HOLD},
+        {"charts of another service", "test/shop/api:1.1.0", 256000, "^chart:chart/b{50}",
+         KEEP_REASON_NONE},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct story *story = story_tell(NULL, REPLACED);
+
+        put_large_chart(story, rows[i].image, rows[i].padding);
+        story_play(story, rows[i].tags);
+        if (reason_once_closed(story) != rows[i].reason) {
+            fail_msg("%s", rows[i].name);
+        }
+        story_end(story);
+    }
+}
+
+#define SIZE_GATE  "{\"id\":\"size\",\"type\":\"size\",\"maxImage\":\"1MB\"}"
+#define SOAK_GATE  "{\"id\":\"soak\",\"type\":\"soak\",\"min\":\"1h\"}"
+#define CHART_GATE "{\"id\":\"chart\",\"type\":\"chart-images\"}"
+#define ANY(gates) "{\"id\":\"any\",\"type\":\"any\",\"gates\":[" gates "]}"
+#define GATES(all) ",\"gates\":[" all "]"
+
+/* Each of these repositories counts as 6: itself, and the tags up to the fifth. */
+static void fill_stage(struct catalog_fixture *fixture, unsigned n)
+{
+    const struct bytes tags[] = {text_of("a"), text_of("b"), text_of("c"), text_of("d"),
+                                 text_of("e")};
+    char repository[32];
+
+    for (unsigned i = 1; i <= n; i++) {
+        struct manifest_put put;
+
+        snprintf(repository, sizeof repository, "test/shop/s%u", i);
+        put = fixture_put_of(repository, "image");
+        put.tags = tags;
+        put.n_tags = sizeof tags / sizeof tags[0];
+        fixture->is_followed = i < n;
+        assert_int_equal(fixture_put(fixture, &put), OK);
+    }
+}
+
+static void test_declared_images__are_all_images_of_a_large_stage_with_a_chart_gate(void **state)
+{
+    static const struct {
+        const char *name, *gates;
+        enum keep_reason reason;
+    } rows[] = {
+        {"other gates", GATES(SIZE_GATE "," SOAK_GATE), KEEP_REASON_NONE},
+        {"the first gate", GATES(CHART_GATE "," SIZE_GATE), KEEP_REASON_HOLD},
+        {"the last gate", GATES(SIZE_GATE "," CHART_GATE), KEEP_REASON_HOLD},
+        {"a part of the last gate", GATES(SIZE_GATE "," ANY(SOAK_GATE "," CHART_GATE)),
+         KEEP_REASON_HOLD},
+    };
+    struct story *story = story_tell(NULL, REPLACED);
+
+    (void)state;
+    fill_stage(&story->fixture, 50000 / 6 + 1);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        story->settings = rows[i].gates;
+        if (reason_once_closed(story) != rows[i].reason) {
+            fail_msg("%s", rows[i].name);
+        }
+    }
+    story_end(story);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_declared_images__stay_while_their_chart_is_in_the_stage),
+        cmocka_unit_test(test_declared_images__are_all_images_if_the_charts_are_too_large),
+        cmocka_unit_test(test_declared_images__are_all_images_of_a_large_stage_with_a_chart_gate),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -12,12 +12,14 @@
 #include "promotion/retention/prune.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/content/collection.h"
+#include "store/catalog/content/history_move.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/renames.h"
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/prune_marks.h"
 #include "tests/lib/prune_fixture.h"
 #include "tests/lib/registry_scan_fixture.h"
+#include "tests/lib/release_story.h"
 
 #include <stdio.h>
 
@@ -475,6 +477,140 @@ static void test_prune__the_mark_follows_a_new_name(void **state)
     catalog_read_end(&txn);
 }
 
+/* --- each kind of record ---------------------------------------------------------------------- */
+
+static uint64_t count_records(struct catalog_fixture *fixture, enum table table)
+{
+    struct catalog_txn txn;
+    uint64_t n;
+
+    catalog_read(fixture->catalog, &txn);
+    n = table_count(&txn, table);
+    catalog_read_end(&txn);
+    return n;
+}
+
+/* The image "c" is deleted too, because a promotion also stays if the next one is needed. */
+static void test_prune__keeps_a_set_while_any_of_its_images_exists(void **state)
+{
+    static const struct {
+        const char *deletions;
+        bool stays;
+    } rows[] = {{"#api:a", true}, {"#b", true}, {"#api:a, #b", false}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        struct story *story = story_tell(NULL, "api:a&b");
+        const struct release_result set = story->last;
+
+        report(&story->fixture, story_image(story, "b"));
+        story_play(story, "c, d, #c");
+        story_play(story, rows[i].deletions);
+        story_play(story, "=forget");
+        assert_int_equal(has_promotion(&story->fixture, set.name), rows[i].stays);
+        assert_int_equal(count_records(&story->fixture, TABLE_CANDIDATES), 1 + rows[i].stays);
+        assert_int_equal(count_records(&story->fixture, TABLE_STATUSES),
+                         has_blob(&story->fixture, &story->digests[1]));
+        story_end(story);
+    }
+}
+
+static void test_prune__keeps_a_deleted_tag_only_if_it_was_a_version(void **state)
+{
+    struct story *story = story_tell(",\"tags\":{\"version\":\"*\"}", "a/1.0, $a, b/1.1, #a");
+    struct catalog_txn txn;
+    struct tag_record record;
+    struct digest signature = {0};
+    struct bytes tag;
+
+    (void)state;
+    catalog_read(story->fixture.catalog, &txn);
+    TAG_RECORD_FOR_EACH (tag, record, &txn, release_repository("test")) {
+        signature = bytes_equal_string(tag, "1.1") ? signature : record.digest;
+    }
+    catalog_read_end(&txn);
+    story_play(story, "=open");
+    assert_int_equal(fixture_delete_manifest(&story->fixture, "test/shop/web", &signature), OK);
+    story_play(story, "=close, =forget");
+    assert_int_equal(count_intervals(&story->fixture, "test/shop/web"), 2);
+    story_end(story);
+}
+
+/* The repository belongs to no pipeline. */
+static void test_prune__keeps_the_tags_of_a_lost_image_for_their_lifetime(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest image = push_now(fixture, "tools/lint", "lint", "1.0");
+
+    fixture->time_ms += 2 * MONTH_MS; /* The lifetime counts from the deletion. */
+    assert_int_equal(fixture_delete_manifest(fixture, "tools/lint", &image), OK);
+    fixture->time_ms += DAY_MS;
+    collect(fixture);
+    collect(fixture);
+    assert_false(has_blob(fixture, &image));
+    fixture->time_ms += MONTH_MS - 2 * DAY_MS;
+    (void)prune_all(fixture);
+    assert_int_equal(count_intervals(fixture, "tools/lint"), 1);
+    fixture->time_ms += DAY_MS;
+    (void)prune_all(fixture);
+    assert_int_equal(count_intervals(fixture, "tools/lint"), 0);
+}
+
+static void test_prune__waits_while_a_history_moves_to_a_new_name(void **state)
+{
+    struct story *story = story_tell(NULL, "=open, ^a/b{5001}");
+    struct catalog_fixture *fixture = &story->fixture;
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+
+    (void)state;
+    story_play(story, "#a, #a, #a, #a, #a, #a, ^c/1.0"); /* Each deletion takes 1,000 tags. */
+    command_repository_rename(&command, &id, text_of("admin"), text_of("test/shop/web"),
+                              text_of("test/shop/site"), 0, NULL);
+    assert_int_equal(fixture_apply(fixture, &command), OK);
+    story_play(story, "=forget");
+    assert_int_equal(count_records(fixture, TABLE_TAG_INTERVALS), 5002);
+    command = fixture_command();
+    id = fixture_id(fixture);
+    command_history_move(&command, &id, text_of("caisson"));
+    assert_int_equal(fixture_apply(fixture, &command), OK);
+    assert_int_equal(prune_all(fixture), 5001);
+    story_end(story);
+}
+
+static void test_prune__counts_each_part_and_reads_none_that_is_kept_for_ever(void **state)
+{
+    struct story *story = story_tell(NULL, "a/1.0, ^a/b{300}");
+    struct catalog_txn txn;
+
+    (void)state;
+    catalog_read(story->fixture.catalog, &txn);
+    assert_int_equal(history_count(&txn, HISTORY_TAGS), 301);
+    assert_int_equal(history_count(&txn, HISTORY_AUDIT), table_count(&txn, TABLE_AUDIT));
+    assert_int_equal(prune_search(&txn, story->fixture.time_ms, &(struct prune_place){0}),
+                     PRUNE_END);
+    catalog_read_end(&txn);
+    story_end(story);
+}
+
+static void test_prune__a_malformed_command_removes_nothing(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+    uint64_t n = count_records(fixture, TABLE_AUDIT);
+
+    fixture->time_ms += 2 * MONTH_MS;
+    command_begin(&command, COMMAND_HISTORY_PRUNE, &id, text_of("caisson"));
+    pack_array(&command, 3);
+    pack_uint(&command, UINT64_MAX);
+    pack_uint(&command, 0);
+    pack_uint(&command, 0); /* Instead of a key. */
+    assert_int_equal(fixture_apply(fixture, &command), ERROR_INVALID);
+    assert_int_equal(count_records(fixture, TABLE_AUDIT), n);
+    assert_int_not_equal(prune_all(fixture), 0);
+}
+
 #define PRUNE_TEST(name) cmocka_unit_test_setup_teardown(name, team_setup, shop_teardown)
 
 int main(void)
@@ -492,6 +628,12 @@ int main(void)
         PRUNE_TEST(test_prune__a_repository_that_had_images_takes_no_import),
         PRUNE_TEST(test_prune__earlier_times_are_right_or_refused),
         PRUNE_TEST(test_prune__the_mark_follows_a_new_name),
+        cmocka_unit_test(test_prune__keeps_a_set_while_any_of_its_images_exists),
+        cmocka_unit_test(test_prune__keeps_a_deleted_tag_only_if_it_was_a_version),
+        PRUNE_TEST(test_prune__keeps_the_tags_of_a_lost_image_for_their_lifetime),
+        cmocka_unit_test(test_prune__waits_while_a_history_moves_to_a_new_name),
+        cmocka_unit_test(test_prune__counts_each_part_and_reads_none_that_is_kept_for_ever),
+        PRUNE_TEST(test_prune__a_malformed_command_removes_nothing),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

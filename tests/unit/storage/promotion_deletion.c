@@ -9,6 +9,7 @@
 #include "store/catalog/content/grace.h"
 #include "store/catalog/content/read_only.h"
 #include "store/catalog/content/untagged.h"
+#include "store/catalog/keys.h"
 #include "tests/lib/remote_fixture.h"
 #include "tests/lib/retention_fixture.h"
 
@@ -81,23 +82,26 @@ static bool exists(const struct scene *scene, const struct digest *digest)
     return shop_has_manifest(scene->fixture, scene->repository, digest);
 }
 
-static enum keep_reason ask(const struct scene *scene, enum deleter deleter)
+/* This fills in the transaction and the time. */
+static struct keep_decision decide(const struct scene *scene, struct deletion deletion)
 {
+    struct keep_decision decision;
     struct catalog_txn txn;
-    struct deletion deletion = {.txn = &txn,
-                                .deleter = deleter,
-                                .mode = DELETION_EXPLAINED,
-                                .now_ms = scene->fixture->time_ms};
-    enum keep_reason reason;
 
     catalog_read(scene->fixture->catalog, &txn);
-    reason = deletion_decide(&deletion, text_of(scene->repository),
-                             deleter == DELETER_UNTAGGED ? BYTES_NONE : text_of(TAG), &scene->image,
-                             NULL)
-                 .reason;
+    deletion.txn = &txn;
+    deletion.now_ms = scene->fixture->time_ms;
+    decision = deletion_decide(&deletion, text_of(scene->repository),
+                               deletion.deleter == DELETER_UNTAGGED ? BYTES_NONE : text_of(TAG),
+                               &scene->image, NULL);
     deletion_release(&deletion);
     catalog_read_end(&txn);
-    return reason;
+    return decision;
+}
+
+static enum keep_reason ask(const struct scene *scene, enum deleter deleter)
+{
+    return decide(scene, (struct deletion){.deleter = deleter, .mode = DELETION_EXPLAINED}).reason;
 }
 
 /* --- the deleters: `condemn` starts the clock, and `run` returns true if it has deleted --------
@@ -213,6 +217,7 @@ static const struct way {
 
 #define KIND_LEASE   ((enum command_kind)905)
 #define KIND_RESTORE ((enum command_kind)906)
+#define KIND_DAMAGE  ((enum command_kind)907)
 
 /* Stands for the commands that store a lease, also for reserved holders and without cancelling the
  * expiry of a tag: [repository, digest, holder]. */
@@ -238,16 +243,28 @@ static void apply_restore(const struct command_context *context, struct unpacker
     number_put(context->txn, TABLE_META, BYTES_LITERAL("adopted"), context->stamp_ms);
 }
 
+/* Removes the pipeline's document, and keeps its rules for writing. */
+static void apply_damage(const struct command_context *context, struct unpacker *body,
+                         struct outcome *outcome)
+{
+    const struct table_key key = key_of_names(text_of("p"), text_of("shop"));
+
+    (void)body;
+    (void)outcome;
+    assert_int_equal(table_delete(context->txn, TABLE_PIPELINES, table_key_view(&key)), OK);
+}
+
 static void apply_own(struct scene *scene, enum command_kind kind, const struct digest *digest,
                       const char *holder)
 {
     static const struct command_row rows[] = {{KIND_LEASE, "test.lease", apply_lease},
-                                              {KIND_RESTORE, "test.restore", apply_restore}};
+                                              {KIND_RESTORE, "test.restore", apply_restore},
+                                              {KIND_DAMAGE, "test.damage", apply_damage}};
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(scene->fixture);
 
     catalog_close(scene->fixture->catalog);
-    fixture_add_rows(scene->fixture, rows, 2);
+    fixture_add_rows(scene->fixture, rows, sizeof rows / sizeof *rows);
     fixture_open(scene->fixture);
     command_begin(&command, kind, &id, text_of("ci"));
     pack_array(&command, 3);
@@ -341,6 +358,44 @@ static void freeze(struct scene *scene)
              (struct hold){.kind = HOLD_FREEZE, .repositories = text_of(scene->repository)});
 }
 
+static void freeze_stage(struct scene *scene, const char *pipeline, const char *stage)
+{
+    put_hold(
+        scene->fixture, "F",
+        (struct hold){.kind = HOLD_FREEZE, .pipeline = text_of(pipeline), .stage = text_of(stage)});
+}
+
+static void freeze_pipeline(struct scene *scene)
+{
+    freeze_stage(scene, "shop", "");
+}
+
+static void freeze_dev(struct scene *scene)
+{
+    freeze_stage(scene, "shop", "dev");
+}
+
+static void freeze_prod(struct scene *scene)
+{
+    freeze_stage(scene, "shop", "prod");
+}
+
+static void damage_pipeline(struct scene *scene)
+{
+    apply_own(scene, KIND_DAMAGE, &scene->image, "");
+}
+
+/* The repository now belongs to a stage that accepts only promotions. */
+static void close_repository(struct scene *scene)
+{
+    assert_int_equal(
+        shop_pipeline(scene->fixture, "shop",
+                      "{\"stages\":[{\"name\":\"ci\",\"repos\":\"ci/shop/*\",\"write\":\"open\"},"
+                      "{\"name\":\"dev\",\"repos\":\"dev/shop/*\",\"write\":\"promotion-only\","
+                      "\"from\":\"ci\"}]}"),
+        OK);
+}
+
 static void make_read_only(struct scene *scene)
 {
     APPLY(scene->fixture, command_read_only_put, text_of(scene->repository), text_of(""));
@@ -404,6 +459,10 @@ static const struct protector {
     {"a revision", KEEP_REASON_REVISION, keep_revision, "RELUASC", "", ""},
     {"a quarantine", KEEP_REASON_HOLD, quarantine, "RELUA", "SC", ""},
     {"a freeze", KEEP_REASON_HOLD, freeze, "RELUA", "SC", ""},
+    {"a freeze of the pipeline", KEEP_REASON_HOLD, freeze_pipeline, "RELU", "A", "SC"},
+    {"a freeze of the stage", KEEP_REASON_HOLD, freeze_dev, "RELU", "A", "SC"},
+    {"a freeze of another stage", KEEP_REASON_HOLD, freeze_prod, "", "RELUA", "SC"},
+    {"an unreadable pipeline", KEEP_REASON_HOLD, damage_pipeline, "RELU", "A", "SC"},
     {"read-only mode", KEEP_REASON_HOLD, make_read_only, "RELUA", "SC", ""},
     {"a HEAD request", KEEP_REASON_GRACE, confirm, "LU", "REASC", ""},
     {"a longer limit", KEEP_REASON_SETTING, lengthen_limit, "L", "REUASC", ""},
@@ -634,6 +693,184 @@ static void test_deletion__ages_follow_a_corrected_clock(void **state)
     }
 }
 
+/* The image has a successor, so that no other reason keeps it. */
+static void test_deletion__no_tag_expires_where_only_promotions_write(void **state)
+{
+    struct catalog_fixture fixture;
+    struct scene scene;
+
+    (void)state;
+    scene_open(&scene, &fixture, WEB, SHOP_LEVEL_OWN);
+    condemn_by_expiry(&scene);
+    (void)fixture_image(&fixture, WEB, "successor", "1.1");
+    fixture.time_ms += 2 * DAY_MS;
+    assert_int_equal(ask(&scene, DELETER_EXPIRY), KEEP_REASON_NONE);
+    close_repository(&scene);
+    assert_int_equal(ask(&scene, DELETER_EXPIRY), KEEP_REASON_STAGE);
+    assert_false(run_expiry(&scene));
+    fixture_end(&fixture);
+}
+
+static void test_deletion__each_repository_has_its_own_protection(void **state)
+{
+    static const char *const repositories[] = {"dev/shop/api", WEB, "dev/shop/zoo"};
+    struct catalog_txn txn;
+    struct deletion deletion = {.txn = &txn, .deleter = DELETER_UNTAGGED};
+    struct catalog_fixture fixture;
+    struct scene scene;
+
+    (void)state;
+    scene_open(&scene, &fixture, WEB, SHOP_LEVEL_OWN);
+    condemn_by_limit(&scene);
+    for (size_t i = 0; i < COUNT(repositories); i++) {
+        scene.image = fixture_image(&fixture, repositories[i], "shared", NULL);
+    }
+    fixture.time_ms += 10 * DAY_MS;
+    make_read_only(&scene);
+    deletion.now_ms = fixture.time_ms;
+    catalog_read(fixture.catalog, &txn);
+    for (size_t i = 0; i < COUNT(repositories); i++) {
+        assert_int_equal(may_age_out(&deletion, text_of(repositories[i]), &scene.image), i != 1);
+    }
+    deletion_release(&deletion);
+    catalog_read_end(&txn);
+    fixture_end(&fixture);
+}
+
+static void test_deletion__only_the_leader_waits_after_a_restore(void **state)
+{
+    struct catalog_fixture fixture;
+    struct scene scene;
+
+    (void)state;
+    scene_open(&scene, &fixture, WEB, SHOP_LEVEL_OWN);
+    restore(&scene);
+    for (enum deletion_mode mode = DELETION_AUTOMATIC; mode <= DELETION_APPLIED; mode++) {
+        bool waits = mode == DELETION_AUTOMATIC || mode == DELETION_EXPLAINED;
+
+        assert_int_equal(
+            decide(&scene, (struct deletion){.deleter = DELETER_RULE, .mode = mode}).reason,
+            waits ? KEEP_REASON_RESTORED : KEEP_REASON_NONE);
+    }
+    fixture_end(&fixture);
+}
+
+static void test_deletion__an_explanation_names_the_reason_that_lasts_longest(void **state)
+{
+    const struct deletion automatic = {.deleter = DELETER_UNTAGGED, .mode = DELETION_AUTOMATIC};
+    struct catalog_fixture fixture;
+    struct scene scene;
+
+    (void)state;
+    scene_open(&scene, &fixture, WEB, SHOP_LEVEL_OWN);
+    condemn_by_limit(&scene);
+    fixture.time_ms += LIMIT_MS - HOUR_MS / 2;
+    assert_int_equal(ask(&scene, DELETER_UNTAGGED), KEEP_REASON_SETTING);
+    confirm(&scene);
+    assert_int_equal(ask(&scene, DELETER_UNTAGGED), KEEP_REASON_GRACE);
+    pull_image(&scene);
+    assert_int_equal(ask(&scene, DELETER_UNTAGGED), KEEP_REASON_PULL);
+    lease_image(&scene);
+    assert_int_equal(ask(&scene, DELETER_UNTAGGED), KEEP_REASON_LEASE);
+    assert_int_equal(decide(&scene, automatic).reason,
+                     KEEP_REASON_GRACE); /* It looks no further. */
+    fixture_end(&fixture);
+}
+
+static void test_deletion__apply_waits_for_the_limit_at_every_level(void **state)
+{
+    (void)state;
+    for (unsigned level = LEVEL_8; level <= LEVEL_9; level++) {
+        struct catalog_fixture fixture;
+        struct scene scene;
+
+        scene_open(&scene, &fixture, WEB, level);
+        condemn_by_limit(&scene);
+        for (unsigned is_due = 0; is_due < 2; is_due++) {
+            fixture.time_ms += LIMIT_MS - HOUR_MS;
+            APPLY(&fixture, command_manifest_expire, UINT64_MAX,
+                  &(struct content_name){text_of(WEB), scene.image}, 1);
+            assert_int_equal(exists(&scene, &scene.image), !is_due);
+        }
+        fixture_end(&fixture);
+    }
+}
+
+/* --- an administrator wants the space of unused images now ------------------------------------ */
+
+static void untag(struct scene *scene)
+{
+    assert_int_equal(delete_tag(scene->fixture, scene->repository, TAG), OK);
+}
+
+static void keep_forever(struct scene *scene)
+{
+    APPLY(scene->fixture, command_untagged_lifetime_put, text_of("dev/**"), 0);
+}
+
+static void push_by_digest(struct scene *scene)
+{
+    scene->image = fixture_image(scene->fixture, scene->repository, "part of a push", NULL);
+}
+
+static void push_twice(struct scene *scene)
+{
+    push_by_digest(scene);
+    push_by_digest(scene);
+}
+
+static void delete_index(struct scene *scene)
+{
+    assert_int_equal(fixture_delete_manifest(scene->fixture, WEB, &scene->image), OK);
+    scene->image = scene->platform;
+}
+
+/* In each row, the image loses its tag a day after its push, and then something happens. */
+static void test_deletion__without_a_limit_spares_what_may_be_in_use(void **state)
+{
+    static const struct {
+        const char *name;
+        void (*change)(struct scene *scene);
+        uint64_t later_ms;
+        enum keep_reason reason;
+    } rows[] = {
+        {"it has just lost its tag", condemn_nothing, DELETION_SETTLE_MS - 1, KEEP_REASON_GRACE},
+        {"it has settled", condemn_nothing, DELETION_SETTLE_MS, KEEP_REASON_NONE},
+        {"a longer limit", lengthen_limit, HOUR_MS, KEEP_REASON_NONE},
+        {"a limit of forever", keep_forever, DAY_MS, KEEP_REASON_SETTING},
+        {"a promotion-only stage", close_repository, DAY_MS, KEEP_REASON_SETTING},
+        {"a lease", lease_image, DAY_MS, KEEP_REASON_LEASE},
+        {"a HEAD request", confirm, HOUR_MS, KEEP_REASON_GRACE},
+        {"an old HEAD request", confirm, 2 * HOUR_MS, KEEP_REASON_NONE},
+        {"a pull", pull_image, PULLS_APART_MS, KEEP_REASON_PULL},
+        {"an old pull", pull_image, PULLS_APART_MS + 2 * HOUR_MS, KEEP_REASON_NONE},
+        {"a running push", push_by_digest, HOUR_MS / 2, KEEP_REASON_GRACE},
+        {"a repeated push", push_twice, HOUR_MS / 2, KEEP_REASON_GRACE},
+        {"an old push", push_by_digest, 2 * HOUR_MS, KEEP_REASON_NONE},
+        {"a platform of a deleted index", delete_index, 1, KEEP_REASON_NONE},
+    };
+    const struct deletion now = {
+        .deleter = DELETER_UNTAGGED, .mode = DELETION_REQUESTED, .ignores_limit = true};
+
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        struct catalog_fixture fixture;
+        enum keep_reason reason;
+        struct scene scene;
+
+        scene_open(&scene, &fixture, WEB, SHOP_LEVEL_OWN);
+        fixture.time_ms += DAY_MS;
+        untag(&scene);
+        rows[i].change(&scene);
+        fixture.time_ms += rows[i].later_ms;
+        reason = decide(&scene, now).reason;
+        if (reason != rows[i].reason) {
+            fail_msg("%s: reason %d instead of %d", rows[i].name, reason, rows[i].reason);
+        }
+        fixture_end(&fixture);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -646,6 +883,12 @@ int main(void)
         cmocka_unit_test(test_deletion__attachments_leave_with_an_untagged_image),
         cmocka_unit_test(test_deletion__a_platform_keeps_its_own_undo_period),
         cmocka_unit_test(test_deletion__ages_follow_a_corrected_clock),
+        cmocka_unit_test(test_deletion__no_tag_expires_where_only_promotions_write),
+        cmocka_unit_test(test_deletion__each_repository_has_its_own_protection),
+        cmocka_unit_test(test_deletion__only_the_leader_waits_after_a_restore),
+        cmocka_unit_test(test_deletion__an_explanation_names_the_reason_that_lasts_longest),
+        cmocka_unit_test(test_deletion__apply_waits_for_the_limit_at_every_level),
+        cmocka_unit_test(test_deletion__without_a_limit_spares_what_may_be_in_use),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

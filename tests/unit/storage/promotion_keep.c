@@ -138,6 +138,25 @@ static void test_images__an_image_counts_once(void **state)
     assert_true(has_tag(fixture, WEB, "a1") && has_tag(fixture, WEB, "b1"));
 }
 
+static void test_images__keep_all_their_tags_however_many(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    char tag[16];
+
+    for (unsigned i = 0; i < 40; i++) {
+        snprintf(tag, sizeof tag, "build-%u", i);
+        fixture_image(fixture, WEB, "b", tag);
+    }
+    push(fixture, "old");
+    fixture_image(fixture, WEB, "b", "tested");
+    fixture_image(fixture, WEB, "c", "c1");
+    fixture_image(fixture, WEB, "c", "c2");
+    put_rule(fixture, "rule", "dev/**", "*",
+             (struct retention_rule){.newest = 2, .counts_images = true});
+    assert_int_equal(retention_run(fixture), 1);
+    assert_false(has_tag(fixture, WEB, "old"));
+}
+
 static void push_artifact(struct catalog_fixture *fixture, const char *tag, const char *type)
 {
     const struct reference parts[] = {{.kind = REFERENCE_CONFIG,
@@ -239,6 +258,184 @@ static void test_level_6__apply_judges_as_before(void **state)
     }
 }
 
+/* --- what apply accepts as proof -------------------------------------------------------------- */
+
+/* Lists of tags are separated by spaces. Each tag names the image of its first letter, or an image
+ * of its own if it begins with a digit. They are pushed in this order. */
+static const struct sweep {
+    const char *name;
+    unsigned level;
+    struct retention_rule rule;
+    const char *pushed, *proof, *proposed, *removed;
+} sweeps[] = {
+    {"the oldest tag of the proof comes first",
+     LEVEL_10,
+     {.newest = 2},
+     "o a z",
+     "a z",
+     "o a z",
+     "o"},
+    {"the oldest tag of the proof comes last",
+     LEVEL_10,
+     {.newest = 2},
+     "o z a",
+     "a z",
+     "o a z",
+     "o"},
+    {"a tag is named twice", LEVEL_10, {.newest = 2}, "o a", "a a", "o", ""},
+    {"three images", LEVEL_10, {.newest = 3, .counts_images = true}, "o a b c", "a b c", "o", "o"},
+    {"the first image is named twice",
+     LEVEL_10,
+     {.newest = 3, .counts_images = true},
+     "o a1 a2 b",
+     "a1 a2 b",
+     "o",
+     ""},
+    {"the last image is named twice",
+     LEVEL_10,
+     {.newest = 3, .counts_images = true},
+     "o a b1 b2",
+     "a b1 b2",
+     "o",
+     ""},
+    {"the rule keeps everything", LEVEL_10, {.keeps_all = true}, "o a", "a", "o", ""},
+    {"the lowest old version comes last",
+     LEVEL_6,
+     {.versions = 2},
+     "1.2.0 1.9.0 1.10.0",
+     "1.10.0 1.9.0",
+     "1.2.0 1.9.0 1.10.0",
+     "1.2.0"},
+    {"too few old versions", LEVEL_6, {.versions = 2}, "1.2.0 1.9.0", "1.9.0", "1.2.0", ""},
+    {"an old proof that is no version",
+     LEVEL_6,
+     {.versions = 2},
+     "1.2.0 1.9.0 9.9.x",
+     "1.9.0 9.9.x",
+     "1.2.0",
+     ""},
+};
+
+static size_t split(const char *list, struct bytes *out)
+{
+    size_t n = 0;
+
+    for (; *list != '\0'; list += *list == ' ') {
+        out[n] = bytes_of(list, strcspn(list, " "));
+        list += out[n++].size;
+    }
+    return n;
+}
+
+static uint64_t rule_changed_ms(struct catalog_fixture *fixture)
+{
+    struct retention_rule rule;
+    struct catalog_txn txn;
+    uint64_t changed_ms = 0;
+
+    catalog_read(fixture->catalog, &txn);
+    RETENTION_RULE_FOR_EACH (rule, &txn) {
+        changed_ms = rule.changed_ms;
+    }
+    catalog_read_end(&txn);
+    return changed_ms;
+}
+
+static void run_sweep(struct catalog_fixture *fixture, const struct sweep *sweep)
+{
+    struct retention_batch batch = {
+        .repository = text_of(WEB), .rule = text_of("rule"), .by_ms = UINT64_MAX};
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+    struct bytes names[8], proof[8];
+    struct retention_tag tags[8];
+    char tag[16];
+
+    for (size_t i = 0, n = split(sweep->pushed, names); i < n; i++) {
+        snprintf(tag, sizeof tag, BYTES_FMT, BYTES_ARG(names[i]));
+        fixture_image(fixture, WEB, tag[0] <= '9' ? tag : (char[]){tag[0], '\0'}, tag);
+    }
+    put_rule(fixture, "rule", "dev/**", "*", sweep->rule);
+    batch.changed_ms = rule_changed_ms(fixture);
+    batch.newest = batch.versions = proof;
+    *(sweep->rule.versions > 0 ? &batch.n_versions : &batch.n_newest) = split(sweep->proof, proof);
+    batch.tags = tags;
+    batch.n_tags = split(sweep->proposed, names);
+    for (size_t i = 0; i < batch.n_tags; i++) {
+        snprintf(tag, sizeof tag, BYTES_FMT, BYTES_ARG(names[i]));
+        tags[i].name = names[i];
+        assert_int_equal(fixture_tag(fixture, WEB, tag, &tags[i].digest), OK);
+    }
+    command_retention_batch(&command, &id, text_of("retention"), &batch);
+    assert_int_equal(fixture_apply(fixture, &command), OK);
+}
+
+static void test_sweep__removes_only_what_its_proof_displaces(void **state)
+{
+    (void)state;
+    for (const struct sweep *row = sweeps; row < sweeps + sizeof sweeps / sizeof *sweeps; row++) {
+        struct catalog_fixture fixture;
+        struct bytes names[8];
+        char tag[16];
+
+        shop_open_at(&fixture, row->level);
+        run_sweep(&fixture, row);
+        for (size_t i = 0, n = split(row->pushed, names); i < n; i++) {
+            snprintf(tag, sizeof tag, BYTES_FMT, BYTES_ARG(names[i]));
+            if (has_tag(&fixture, WEB, tag) == (strcmp(tag, row->removed) == 0)) {
+                fail_msg("%s: wrong about %s", row->name, tag);
+            }
+        }
+        fixture_end(&fixture);
+    }
+}
+
+/* An entry that names the expired tags b1 to bN. */
+static enum error sweep_expired(struct catalog_fixture *fixture, unsigned n)
+{
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+    char tag[16];
+
+    command_begin(&command, COMMAND_RETENTION_BATCH, &id, text_of("retention"));
+    pack_array(&command, 7);
+    pack_text(&command, WEB);
+    pack_text(&command, "");
+    pack_uint(&command, 0);
+    pack_uint(&command, UINT64_MAX);
+    pack_array(&command, 0);
+    pack_array(&command, 0);
+    pack_array(&command, n);
+    for (unsigned i = 1; i <= n; i++) {
+        struct digest digest;
+
+        snprintf(tag, sizeof tag, "b%u", i);
+        digest = digest_of_text(tag);
+        pack_array(&command, 2);
+        pack_text(&command, tag);
+        pack_digest(&command, &digest);
+    }
+    return fixture_apply(fixture, &command);
+}
+
+static void test_sweep__judges_each_expired_tag_up_to_its_limit(void **state)
+{
+    struct catalog_fixture fixture;
+
+    (void)state;
+    shop_open(&fixture);
+    push_many(&fixture, RETENTION_BATCH_MAX + 1);
+    assert_int_equal(expire_tag(&fixture, WEB, "b1", NULL, 1), OK);
+    assert_int_equal(expire_tag(&fixture, WEB, "b2", NULL, DAY_MS), OK);
+    assert_int_equal(expire_tag(&fixture, WEB, "b32", NULL, 1), OK);
+    assert_int_equal(sweep_expired(&fixture, RETENTION_BATCH_MAX + 1), ERROR_INVALID);
+    assert_true(has_tag(&fixture, WEB, "b1"));
+    assert_int_equal(sweep_expired(&fixture, RETENTION_BATCH_MAX), OK);
+    assert_false(has_tag(&fixture, WEB, "b1") || has_tag(&fixture, WEB, "b32"));
+    assert_true(has_tag(&fixture, WEB, "b2") && has_tag(&fixture, WEB, "b3"));
+    fixture_end(&fixture);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -253,8 +450,11 @@ int main(void)
         RETENTION_TEST(test_versions__the_proof_is_checked),
         cmocka_unit_test(test_versions__a_long_proof_takes_several_entries),
         RETENTION_TEST(test_images__an_image_counts_once),
+        RETENTION_TEST(test_images__keep_all_their_tags_however_many),
         RETENTION_TEST(test_kinds__a_rule_sees_only_its_own),
         cmocka_unit_test(test_level_6__apply_judges_as_before),
+        cmocka_unit_test(test_sweep__removes_only_what_its_proof_displaces),
+        cmocka_unit_test(test_sweep__judges_each_expired_tag_up_to_its_limit),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

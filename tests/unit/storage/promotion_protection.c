@@ -4,8 +4,11 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "promotion/changes/policy_delete.h"
+#include "promotion/retention/protection.h"
 #include "store/catalog/content/read_only.h"
 #include "store/catalog/content/renames.h"
+#include "tests/lib/nested_fixture.h"
+#include "tests/lib/release_story.h"
 #include "tests/lib/retention_fixture.h"
 
 #include <stdio.h>
@@ -280,6 +283,81 @@ static void test_protection__signatures_with_their_image(void **state)
     assert_true(has_tag(fixture, WEB, tag));
 }
 
+/* --- when a search reaches its limit, the image stays ----------------------------------------- */
+
+static enum keep_reason protection_of(struct catalog_fixture *fixture, const char *repository,
+                                      const char *image)
+{
+    const struct digest digest = digest_of_text(image);
+    struct protection protection;
+    enum keep_reason reason;
+    struct catalog_txn txn;
+
+    catalog_read(fixture->catalog, &txn);
+    protection_open(&txn, text_of(repository), fixture->time_ms, &protection);
+    reason = protection_find(&protection, BYTES_NONE, &digest, NULL);
+    protection_close(&protection);
+    catalog_read_end(&txn);
+    return reason;
+}
+
+static void test_protection__what_is_too_deep_to_search_for_leases(void **state)
+{
+    const struct digest deep = nested_digest(9);
+    struct catalog_fixture fixture;
+    struct digest other;
+
+    (void)state;
+    shop_open_at(&fixture, LEVEL_7);
+    nested_beyond_limit(&fixture, WEB);
+    release_upgrade(&fixture);
+    other = push(&fixture, "other");
+    push(&fixture, "plain");
+    (void)push_index(&fixture);
+    assert_int_equal(protection_of(&fixture, WEB, "9"), KEEP_REASON_NONE);
+    lease(&fixture, &other, 0);
+    assert_int_equal(protection_of(&fixture, WEB, "9"), KEEP_REASON_HOLD);
+    assert_int_equal(protection_of(&fixture, WEB, "platform"), KEEP_REASON_NONE);
+    lease(&fixture, &deep, 0);
+    assert_int_equal(protection_of(&fixture, WEB, "platform"), KEEP_REASON_HOLD);
+    assert_int_equal(protection_of(&fixture, WEB, "plain"), KEEP_REASON_NONE);
+    fixture_end(&fixture);
+}
+
+static void test_protection__what_is_in_too_many_repositories_to_search(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    char repository[32];
+
+    for (unsigned i = 1; i <= 1000; i++) {
+        struct manifest_put put;
+
+        snprintf(repository, sizeof repository, "dev/shop/s%u", i);
+        put = fixture_put_of(repository, "base");
+        fixture->is_followed = i < 999;
+        assert_int_equal(fixture_put(fixture, &put), OK);
+        if (i >= 999) {
+            assert_int_equal(protection_of(fixture, repository, "base"),
+                             i == 999 ? KEEP_REASON_NONE : KEEP_REASON_STAGE);
+        }
+    }
+}
+
+/* The image has lost its only tag, so only that tag's lease keeps it. */
+static void test_protection__a_revision_from_before_the_upgrade(void **state)
+{
+    struct story *story = story_tell(",\"tags\":{\"keepRevisions\":2}", "level 8: a/1.0, b/1.0");
+
+    (void)state;
+    shop_announce(&story->fixture, 1, LEVEL_10);
+    shop_announce(&story->fixture, 2, LEVEL_10);
+    story_play(story, "=migrate");
+    assert_int_equal(protection_of(&story->fixture, "test/shop/web", "a"), KEEP_REASON_REVISION);
+    story_play(story, "1.1, 1.2");
+    assert_int_equal(protection_of(&story->fixture, "test/shop/web", "a"), KEEP_REASON_NONE);
+    story_end(story);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -295,6 +373,9 @@ int main(void)
         RETENTION_TEST(test_protection__an_index_with_a_layer_under_a_hold),
         RETENTION_TEST(test_protection__what_is_in_a_read_only_repository),
         RETENTION_TEST(test_protection__signatures_with_their_image),
+        cmocka_unit_test(test_protection__what_is_too_deep_to_search_for_leases),
+        RETENTION_TEST(test_protection__what_is_in_too_many_repositories_to_search),
+        cmocka_unit_test(test_protection__a_revision_from_before_the_upgrade),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

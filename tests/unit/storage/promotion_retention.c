@@ -4,6 +4,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "promotion/retention/expire.h"
+#include "store/catalog/audit/trail.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/collection.h"
 #include "store/catalog/content/content.h"
@@ -11,7 +12,12 @@
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/level.h"
 #include "tests/lib/nested_fixture.h"
+#include "tests/lib/release_story.h"
+#include "tests/lib/remote_fixture.h"
 #include "tests/lib/retention_fixture.h"
+
+#define HUB           "hub/library/web"
+#define SIGNATURE_TAG "sha256-0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef.sig"
 
 /* --- rules ------------------------------------------------------------------------------------ */
 
@@ -352,6 +358,225 @@ static void test_why__names_the_rule_and_the_reason(void **state)
     assert_non_null(strstr(reason.why.text, "cluster/eu"));
 }
 
+static void test_why__a_protection_outlasts_the_rule_and_the_expiry(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct digest image = push(fixture, "pr-1");
+
+    put_rule(fixture, "young", "dev/**", "*", (struct retention_rule){.within_ms = DAY_MS});
+    assert_int_equal(expire_tag(fixture, WEB, "pr-1", NULL, HOUR_MS), OK);
+    assert_int_not_equal(explain(fixture, "pr-1").until_ms, 0);
+    put_hold(fixture, "Q", (struct hold){.kind = HOLD_QUARANTINE, .digest = image});
+    assert_int_equal(explain(fixture, "pr-1").until_ms, 0);
+    assert_non_null(strstr(explain(fixture, "pr-1").why.text, "incident 7"));
+}
+
+static void test_why__has_a_sentence_of_its_own_for_each_cause(void **state)
+{
+    static const char *const tags[][2] = {{"other/web", "1.0"},
+                                          {"other/web", SIGNATURE_TAG},
+                                          {"test/shop/web", "1.0"},
+                                          {HUB, "1.0"},
+                                          {WEB, "1.0"},
+                                          {WEB, "newest"}};
+    struct retention_reason reasons[sizeof tags / sizeof *tags];
+    struct catalog_fixture *fixture = *state;
+    struct catalog_txn txn;
+
+    fixture_image(fixture, "other/web", "image", "1.0");
+    fixture_image(fixture, "other/web", "signature", SIGNATURE_TAG);
+    shop_promote_to_test(fixture, "A", "promoted", "1.0");
+    assert_int_equal(put_remote(fixture, "hub", HUB_SETTINGS), OK);
+    (void)cache_one(fixture, HUB, "cached", "1.0");
+    push(fixture, "1.0");
+    push(fixture, "newest");
+    put_rule(fixture, "strict", "dev/**", "*", (struct retention_rule){.newest = 1});
+    catalog_read(fixture->catalog, &txn);
+    for (size_t i = 0; i < sizeof tags / sizeof *tags; i++) {
+        assert_int_equal(retention_explain(&txn, text_of(tags[i][0]), text_of(tags[i][1]),
+                                           fixture->time_ms, &reasons[i]),
+                         OK);
+        assert_string_not_equal(reasons[i].why.text, "");
+        for (size_t k = 0; k < i; k++) {
+            assert_string_not_equal(reasons[i].why.text, reasons[k].why.text);
+        }
+    }
+    catalog_read_end(&txn);
+}
+
+/* --- the walk --------------------------------------------------------------------------------- */
+
+static bool list_tag(void *data, struct bytes tag, const struct digest *digest)
+{
+    (void)digest;
+    buffer_print(data, BYTES_FMT " ", BYTES_ARG(tag));
+    return true;
+}
+
+/* The tags that the rest of the walk removes. A '|' follows each of its steps. */
+static void assert_walk(struct catalog_fixture *fixture, struct retention_plan *plan,
+                        const char *only, const char *expected)
+{
+    struct catalog_txn txn;
+    struct buffer tags;
+
+    buffer_init(&tags, 1024);
+    catalog_read(fixture->catalog, &txn);
+    while (retention_plan_next(&txn, fixture->time_ms, text_of(only), plan, list_tag, &tags)) {
+        buffer_print(&tags, "|");
+    }
+    catalog_read_end(&txn);
+    assert_string_equal(buffer_string(&tags), expected);
+    buffer_release(&tags);
+    retention_plan_release(plan);
+}
+
+static void test_walk__applies_each_rule_or_the_one_that_is_named(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct retention_plan plan = {.repository_size = 0};
+    struct catalog_txn txn;
+    struct buffer tags;
+
+    push_many(fixture, 2);
+    push(fixture, "v1");
+    push(fixture, "v2");
+    put_rule(fixture, "builds", WEB, "b*", (struct retention_rule){.newest = 1});
+    put_rule(fixture, "versions", WEB, "v*", (struct retention_rule){.newest = 1});
+    assert_walk(fixture, &plan, "", "b1 |v1 |");
+    assert_walk(fixture, &plan, "builds", "b1 |");
+    assert_walk(fixture, &plan, "versions", "v1 |");
+    buffer_init(&tags, 1024);
+    catalog_read(fixture->catalog, &txn);
+    retention_plan_repository(&txn, fixture->time_ms, text_of(WEB), &plan, list_tag, &tags);
+    catalog_read_end(&txn);
+    assert_string_equal(buffer_string(&tags), "b1 v1 ");
+    buffer_release(&tags);
+    retention_plan_release(&plan);
+}
+
+/* It passes over repositories in which its rules can remove nothing. */
+static void test_walk__pauses_after_the_repositories_that_it_has_judged(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+
+    fixture_image(fixture, "base/os", "os", "1");
+    fixture_image(fixture, "dev/shop/api", "api", "1");
+    fixture_image(fixture, "tools/lint", "lint", "1");
+    push_many(fixture, 2);
+    put_rule(fixture, "base", "base/**", "*", (struct retention_rule){.keeps_all = true});
+    put_rule(fixture, "dev", "dev/**", "*", (struct retention_rule){.newest = 1});
+    put_rule(fixture, "tools", "tools/**", "*", (struct retention_rule){.newest = 1});
+    assert_walk(fixture, &(struct retention_plan){.repositories_max = 1}, "", "|b1 |||");
+    assert_walk(fixture, &(struct retention_plan){.repositories_max = 1}, "dev", "|b1 ||");
+}
+
+static void test_walk__continues_after_its_place_unless_the_rule_has_changed(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct retention_plan plan = {.repository_size = 0};
+    static struct found_tags found;
+
+    push_many(fixture, 4);
+    put_rule(fixture, "builds", WEB, "*", (struct retention_rule){.newest = 1});
+    retention_plan_seek(&plan, text_of(WEB), 1, text_of("b1"));
+    assert_walk(fixture, &plan, "", "b2 b3 |");
+    assert_true(look(fixture, &plan, &found));
+    retention_plan_resume(&plan);
+    put_rule(fixture, "builds", WEB, "*", (struct retention_rule){.newest = 3});
+    assert_walk(fixture, &plan, "", "b1 |");
+}
+
+/* --- the collection of untagged images -------------------------------------------------------- */
+
+static void limit_untagged(struct catalog_fixture *fixture)
+{
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+
+    command_untagged_lifetime_put(&command, &id, text_of("admin"), BYTES_NONE, HOUR_MS);
+    assert_int_equal(fixture_apply(fixture, &command), OK);
+    fixture->time_ms += DAY_MS;
+}
+
+static void test_collection__counts_all_images_and_audits_the_promoted_ones(void **state)
+{
+    struct story *story = story_tell(NULL, "a/, !b/");
+    struct audit_record record;
+    struct collected collected;
+    struct catalog_txn txn;
+    size_t n_audited = 0;
+
+    (void)state;
+    limit_untagged(&story->fixture);
+    assert_int_equal(expire_all(&story->fixture), 3);
+    catalog_read(story->fixture.catalog, &txn);
+    catalog_collected(&txn, &collected);
+    assert_int_equal(collected.manifests, 3);
+    AUDIT_FOR_EACH (record, &txn, 0) {
+        n_audited += bytes_equal_string(record.kind, "manifest.collected");
+    }
+    assert_int_equal(n_audited, 1);
+    catalog_read_end(&txn);
+    story_end(story);
+}
+
+/* Each reference costs apply an update. */
+static void test_collection__takes_fewer_images_at_once_if_they_are_large(void **state)
+{
+    static struct reference layers[900];
+    struct catalog_fixture *fixture = *state;
+    struct content_name names[EXPIRE_BATCH];
+    struct table_key place = {.size = 0};
+    struct catalog_txn txn;
+
+    assert_int_equal(fixture_blob(fixture, WEB, "layer"), OK);
+    for (size_t i = 0; i < sizeof layers / sizeof *layers; i++) {
+        layers[i] = (struct reference){REFERENCE_LAYER, digest_of_text("layer"), strlen("layer")};
+    }
+    for (char name = 'a'; name <= 'd'; name++) {
+        struct manifest_put put = fixture_put_of(WEB, (char[]){name, '\0'});
+
+        put.references = layers;
+        put.n_references = sizeof layers / sizeof *layers;
+        assert_int_equal(fixture_put(fixture, &put), OK);
+    }
+    limit_untagged(fixture);
+    catalog_read(fixture->catalog, &txn);
+    assert_int_equal(expire_search(&txn, fixture->time_ms, &place, names), 2);
+    assert_int_not_equal(place.size, 0);
+    catalog_read_end(&txn);
+    assert_int_equal(expire_all(fixture), 4);
+}
+
+static void test_collection__at_level_8_takes_attachments_only_with_retired_images(void **state)
+{
+    (void)state;
+    for (unsigned is_retired = 0; is_retired < 2; is_retired++) {
+        struct story *story = story_tell(NULL, "level 8: =open, ^a/old, ^b/new, $a");
+        struct catalog_fixture *fixture = &story->fixture;
+        struct catalog_txn txn;
+        size_t n_tags = 0;
+        struct bytes tag;
+
+        if (is_retired) {
+            put_rule(fixture, "strict", "test/**", "*", (struct retention_rule){.newest = 1});
+            assert_int_equal(retention_run(fixture), 1);
+        } else {
+            story_play(story, "~old");
+        }
+        limit_untagged(fixture);
+        assert_int_not_equal(expire_all(fixture), 0);
+        catalog_read(fixture->catalog, &txn);
+        TAG_FOR_EACH (tag, &txn, release_repository("test"), BYTES_NONE) {
+            n_tags++;
+        }
+        catalog_read_end(&txn);
+        assert_int_equal(n_tags, is_retired ? 1 : 2);
+        story_end(story);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -371,6 +596,14 @@ int main(void)
         RETENTION_TEST(test_retired__ends_with_another_push),
         RETENTION_TEST(test_retired__stays_under_a_hold),
         RETENTION_TEST(test_why__names_the_rule_and_the_reason),
+        RETENTION_TEST(test_why__a_protection_outlasts_the_rule_and_the_expiry),
+        RETENTION_TEST(test_why__has_a_sentence_of_its_own_for_each_cause),
+        RETENTION_TEST(test_walk__applies_each_rule_or_the_one_that_is_named),
+        RETENTION_TEST(test_walk__pauses_after_the_repositories_that_it_has_judged),
+        RETENTION_TEST(test_walk__continues_after_its_place_unless_the_rule_has_changed),
+        cmocka_unit_test(test_collection__counts_all_images_and_audits_the_promoted_ones),
+        RETENTION_TEST(test_collection__takes_fewer_images_at_once_if_they_are_large),
+        cmocka_unit_test(test_collection__at_level_8_takes_attachments_only_with_retired_images),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
