@@ -1,10 +1,11 @@
-/* What is sent to a directory, and what its settings mean; the rest is tested against real servers
- * (tests/cluster/access/test_directory.py). */
+/* What is sent to a directory, and what its settings mean. The other node_directory_*.c use a
+ * scripted server, and tests/cluster/access/test_directory.py uses real ones. */
 
 #include "base/bytes.h"
 #include "base/json.h"
 #include "node/access/directory/filter.h"
 #include "node/access/directory/ldap_link.h"
+#include "node/access/directory/library.h"
 #include "node/access/directory/name.h"
 #include "node/access/directory/person.h"
 #include "node/access/directory/settings.h"
@@ -102,12 +103,13 @@ static void test_filter_tidy__takes_one_filter(void **state)
 {
     static const char *const wrong[] = {"",        "(a=b)(c=d)",    "(a=b))(c=d", "(&(a=b)",
                                         "(&)",     "(!(a=b)(c=d))", "(a)",        "(=b)",
-                                        "(a=b\\)", "(a=(b))",       "(uid=%s)"};
-    char text[128] = " (& (cn=A B*)\n  (!(flags:1.2.840:=2))\n (n>=\\28))\n";
+                                        "(a=b\\)", "(a=(b))",       "(uid=%s)",   "(a=b",
+                                        "(a=b(c)", "(a=\\2x)",      "(a=\\x2)"};
+    char text[128] = " (& (cn=A B*)\n  (!(flags:1.2.840:=2))\n (n>=\\28) (|(n<=1)(n~=2)))\n";
 
     (void)state;
     assert_int_equal(filter_tidy(text, NULL), OK);
-    assert_string_equal(text, "(&(cn=A B*)(!(flags:1.2.840:=2))(n>=\\28))");
+    assert_string_equal(text, "(&(cn=A B*)(!(flags:1.2.840:=2))(n>=\\28)(|(n<=1)(n~=2)))");
     for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
         snprintf(text, sizeof text, "%s", wrong[i]);
         assert_int_equal(filter_tidy(text, NULL), ERROR_INVALID);
@@ -152,6 +154,8 @@ static enum error read_settings(const char *text, struct directory_settings *out
     return error;
 }
 
+#define EIGHT_SERVERS "ldap://a ldap://b ldap://c ldap://d ldap://e ldap://f ldap://g ldap://h "
+
 static void test_directory_settings__servers(void **state)
 {
     struct directory_settings settings;
@@ -173,6 +177,8 @@ static void test_directory_settings__servers(void **state)
     assert_int_equal(read_settings("{\"url\": \"ldap://127.0.0.1\", \"tls\": false}", &settings),
                      OK);
     assert_int_equal(settings.servers[0].safety, LDAP_PLAIN);
+    assert_int_equal(read_settings("{\"url\": \"" EIGHT_SERVERS "\"}", &settings), OK);
+    assert_int_equal(settings.n_servers, DIRECTORY_SERVERS_MAX);
 }
 
 static void test_directory_settings__refused(void **state)
@@ -187,6 +193,8 @@ static void test_directory_settings__refused(void **state)
         "{\"url\": \"ldaps://a:99999\"}",
         "{\"url\": \"ldaps://a/dc=x\"}",
         "{\"url\": \"ldaps://a\", \"tls\": false}",
+        "{\"url\": \"ldap://a ldaps://b\", \"tls\": false}",
+        "{\"url\": \"" EIGHT_SERVERS "ldap://i\"}",
         "{\"url\": \"ldap://a\", \"tls\": \"no\"}",
         "{\"url\": \"ldaps://a\", \"ca\": \"no certificate\"}",
         "{\"url\": \"ldaps://a\", \"recheck\": \"0s\"}",
@@ -203,6 +211,27 @@ static void test_directory_settings__refused(void **state)
     }
 }
 
+static void test_directory_settings__are_stored_without_weeks(void **state)
+{
+    json_t *object = json_pack("{ssss}", "recheck", "90s", "offline", "1w");
+
+    (void)state;
+    directory_settings_normalize(object);
+    assert_string_equal(json_string_value(json_object_get(object, "recheck")), "90s");
+    assert_string_equal(json_string_value(json_object_get(object, "offline")), "7d");
+    json_decref(object);
+}
+
+static void test_ldap_library__is_not_loaded_by_the_static_program(void **state)
+{
+    struct reason why = {""};
+
+    (void)state;
+    ldap_library_refuse();
+    assert_null(ldap_library(&why));
+    assert_string_not_equal(why.text, "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -213,6 +242,8 @@ int main(void)
         cmocka_unit_test(test_filter_tidy__stays_within_its_parentheses),
         cmocka_unit_test(test_directory_settings__servers),
         cmocka_unit_test(test_directory_settings__refused),
+        cmocka_unit_test(test_directory_settings__are_stored_without_weeks),
+        cmocka_unit_test(test_ldap_library__is_not_loaded_by_the_static_program),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
