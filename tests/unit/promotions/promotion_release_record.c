@@ -153,7 +153,7 @@ static void test_releases__follow_what_happens_outside_of_promotions(void **stat
         /* A rollback that names only tags withdraws nothing for an earlier rollback. */
         {"1.0.0-alpine, 1.0.0+stable, 1.0.0-alpine/stable, 1.1.0+stable, <2, 1.2.0+stable, <-5", "",
          "1.0.0-alpine *1.0.0 -1.1.0 -1.2.0"},
-        /* Of more than 1,000 tags, only the newest and the channels count. */
+        /* Only the 1,000 newest tags and the channels count. */
         {"=open, ^2.0.0, ^new/b{999}", "", "2.0.0 *new"},
         {"=open, ^2.0.0, ^old/lts, ^new/b{1000}", "", "old *new"},
         {"=open, ^2.0.0, ^old/lts, ^new/b{999}, 9fc0a1b", "", "old *9fc0a1b", .revision = 1},
