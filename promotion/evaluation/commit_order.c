@@ -111,7 +111,7 @@ static bool is_requested_later(const struct promotion *a, const struct promotion
     return bytes_compare(a->id, b->id) > 0;
 }
 
-/* Of two different promotions, exactly one goes before the other. */
+/* Exactly one of two different promotions goes before the other. */
 static bool goes_before(const struct order *order, const struct promotion *a,
                         const struct promotion *b)
 {
