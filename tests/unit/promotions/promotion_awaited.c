@@ -55,14 +55,17 @@ static size_t found(struct catalog_fixture *fixture)
                               .unverified = unverified,
                               .awaited = awaited,
                               .awaited_max = 2};
-    size_t n;
+    size_t n = 0;
 
-    promotion_watch_turn(watch, &turn);
-    n = turn.n_awaited;
-    turn.now_ms += WATCH_HEAD_START_MS;
-    promotion_watch_turn(watch, &turn);
+    for (int round = 0; round < 2; round++, turn.now_ms += WATCH_HEAD_START_MS) {
+        promotion_watch_turn(watch, &turn);
+        n += turn.n_awaited;
+        if (turn.n_awaited > 0) { /* It looks again soon, because the proposal may be lost. */
+            assert_int_equal(turn.next_ms, turn.now_ms + WATCH_WORK_MS);
+        }
+    }
     promotion_watch_close(watch);
-    return n + turn.n_awaited;
+    return n;
 }
 
 static void assert_silent(struct catalog_fixture *fixture)
@@ -119,6 +122,11 @@ static void test_awaited__once_for_each_plan(void **state)
     assert_int_equal(shop_commit(fixture, "P1").status, OK);
     assert_int_equal(rows(fixture), 0);
     assert_silent(fixture);
+}
+
+static void test_awaited__not_about_an_unknown_promotion(void **state)
+{
+    assert_int_equal(await(*state), ERROR_NOT_FOUND);
 }
 
 static void test_awaited__not_while_a_check_or_time_is_missing(void **state)
@@ -179,7 +187,7 @@ static void test_awaited__before_a_window_opens(void **state)
     assert_told_once(fixture, "[\"managers\"]");
 }
 
-static void test_awaited__not_with_older_members(void **state)
+static void test_awaited__neither_with_older_members_nor_because_of_their_upgrade(void **state)
 {
     struct catalog_fixture fixture = {0};
 
@@ -187,6 +195,9 @@ static void test_awaited__not_with_older_members(void **state)
     shop_open_at(&fixture, LEVEL_7 - 1);
     (void)request(&fixture, MANAGERS);
     assert_int_equal(found(&fixture), 0);
+    shop_announce(&fixture, 1, LEVEL_7);
+    shop_announce(&fixture, 2, LEVEL_7);
+    assert_silent(&fixture);
     fixture_release(&fixture);
 }
 
@@ -196,11 +207,12 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         SHOP_TEST(test_awaited__once_for_each_plan),
+        SHOP_TEST(test_awaited__not_about_an_unknown_promotion),
         SHOP_TEST(test_awaited__not_while_a_check_or_time_is_missing),
         SHOP_TEST(test_awaited__names_all_who_are_missing),
         SHOP_TEST(test_awaited__as_one_of_several_ways),
         SHOP_TEST(test_awaited__before_a_window_opens),
-        cmocka_unit_test(test_awaited__not_with_older_members),
+        cmocka_unit_test(test_awaited__neither_with_older_members_nor_because_of_their_upgrade),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

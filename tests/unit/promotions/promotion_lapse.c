@@ -10,7 +10,7 @@
 #include "store/catalog/access/mappings.h"
 #include "store/catalog/access/providers.h"
 #include "store/catalog/content/untagged.h"
-#include "tests/lib/promotion_fixture.h"
+#include "tests/lib/set_fixture.h"
 
 #define DEV      "dev/shop/web"
 #define PROD     "prod/shop/web"
@@ -83,6 +83,7 @@ static void test_lapse__a_new_account_is_somebody_else(void **state)
     shop_remove_user(fixture, "ann");
     shop_user(fixture, "ann", "dev/**", ACTION_PUSH);
     assert_int_equal(ask(fixture, "B", "eve", ACTION_PROMOTE), OK);
+    assert_true(evaluation_is_due(set_evaluate(fixture, "A")));
     assert_string_equal(shop_commit(fixture, "A").code, LAPSED);
     assert_int_equal(shop_state(fixture, "A"), PROMOTION_CANCELLED);
     assert_int_equal(shop_tag(fixture, PROD, "1.0", &image), ERROR_REPOSITORY_UNKNOWN);

@@ -154,9 +154,8 @@ static void test_linked__only_linked_promotions_are_decided_together(void **stat
     assert_int_equal(shop_commit(fixture, "U").status, OK);
 }
 
-static void test_linked__a_key_is_spent_once_the_history_lacks_a_part(void **state)
+static void check_key_is_spent(struct catalog_fixture *fixture)
 {
-    struct catalog_fixture *fixture = *state;
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
     struct digest image;
@@ -174,6 +173,60 @@ static void test_linked__a_key_is_spent_once_the_history_lacks_a_part(void **sta
     assert_true(prune_all(fixture) > 0);
     assert_int_equal(shop_state(fixture, "E"), PROMOTION_REJECTED);
     assert_int_equal(ask(fixture, "F", "V", "key", NULL).error, ERROR_IDEMPOTENCY);
+}
+
+/* Below LEVEL_10, a key records only the first promotion. */
+static void test_linked__a_key_is_spent_once_the_history_lacks_a_part(void **state)
+{
+    (void)state;
+    for (unsigned level = LEVEL_9; level <= LEVEL_10; level++) {
+        struct catalog_fixture fixture;
+
+        shop_open_at(&fixture, level);
+        assert_int_equal(shop_pipeline(&fixture, "shop", DOCUMENT), OK);
+        (void)fixture_image(&fixture, DEV, "one", "1.0");
+        check_key_is_spent(&fixture);
+        fixture_release(&fixture);
+    }
+}
+
+/* Push 1.0 as an index whose images have a little more than n references in all. */
+static void push_large_index(struct catalog_fixture *fixture, size_t n)
+{
+    enum { IMAGES = 50 };
+    struct reference *layers = memory_zero(n / IMAGES * sizeof *layers), images[IMAGES];
+    const struct bytes tag = text_of("1.0");
+    struct manifest_put put;
+    char name[16];
+
+    for (size_t i = 0; i < n / IMAGES; i++) {
+        layers[i] = (struct reference){.kind = REFERENCE_LAYER,
+                                       .digest = digest_of_text("layer of one"),
+                                       .size = strlen("layer of one")};
+    }
+    for (size_t i = 0; i < IMAGES; i++) {
+        snprintf(name, sizeof name, "image %zu", i);
+        put = fixture_put_of(DEV, name);
+        put.references = layers;
+        put.n_references = n / IMAGES;
+        assert_int_equal(fixture_put(fixture, &put), OK);
+        images[i] = (struct reference){REFERENCE_MANIFEST, put.digest, put.size};
+    }
+    put = fixture_put_of(DEV, "index");
+    put.media_type = text_of(INDEX_TYPE);
+    put.references = images;
+    put.n_references = IMAGES;
+    put.tags = &tag;
+    put.n_tags = 1;
+    assert_int_equal(fixture_put(fixture, &put), OK);
+    free(layers);
+}
+
+static void test_linked__all_stages_share_the_size_limit_of_one_promotion(void **state)
+{
+    push_large_index(*state, CLOSURE_EDGES_MAX / 2);
+    assert_int_equal(ask(*state, "E", "U", "", NULL).error, ERROR_TOO_LARGE);
+    assert_int_equal(shop_create(*state, "A", "eu", DEV, "1.0").status, OK);
 }
 
 static void test_linked__both_commands_require_their_level(void **state)
@@ -218,7 +271,8 @@ int main(void)
         TEST(test_linked__an_expectation_guards_its_own_stage),
         TEST(test_linked__each_promotion_has_its_own_approvers_and_plan),
         TEST(test_linked__only_linked_promotions_are_decided_together),
-        TEST(test_linked__a_key_is_spent_once_the_history_lacks_a_part),
+        cmocka_unit_test(test_linked__a_key_is_spent_once_the_history_lacks_a_part),
+        TEST(test_linked__all_stages_share_the_size_limit_of_one_promotion),
         cmocka_unit_test(test_linked__both_commands_require_their_level),
         cmocka_unit_test(test_linked__a_request_has_the_worst_state),
     };

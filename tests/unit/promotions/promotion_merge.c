@@ -6,8 +6,8 @@
 #include "promotion/evaluation/merge.h"
 #include "promotion/record/attachment.h"
 #include "store/catalog/content/read_only.h"
-#include "tests/lib/promotion_fixture.h"
 #include "tests/lib/remote_fixture.h"
+#include "tests/lib/set_fixture.h"
 
 static const struct service {
     const char *source, *target;
@@ -44,21 +44,6 @@ static struct digest push_index(struct conflict *conflict, const char *repositor
     return put.digest;
 }
 
-static void request_both(struct catalog_fixture *fixture, struct bytes promotion)
-{
-    struct promotion_request_item items[] = {
-        {.source = text_of(services[0].source), .tag = text_of("1.0")},
-        {.source = text_of(services[1].source), .tag = text_of("1.0")}};
-    const struct promotion_request request = {
-        .pipeline = text_of("shop"), .to = text_of("test"), .items = items, .n_items = 2};
-    const struct digest hash = digest_of_text("request");
-    struct buffer command = fixture_command();
-    struct command_id id = fixture_id(fixture);
-
-    command_promotion_create(&command, &id, text_of("ci"), promotion, &request, text_of(""), &hash);
-    assert_int_equal(fixture_apply(fixture, &command), OK);
-}
-
 static void conflict_open(struct conflict *out, const struct service *service)
 {
     struct catalog_fixture *fixture = &out->fixture;
@@ -84,7 +69,7 @@ static void conflict_open(struct conflict *out, const struct service *service)
     assert_int_equal(fixture_delete_manifest(fixture, service->source, &out->both[0].digest), OK);
     assert_int_equal(fixture_unlink(fixture, service->source, "config of old signature"), OK);
     assert_int_equal(fixture_unlink(fixture, service->source, "layer of old signature"), OK);
-    request_both(fixture, out->merge.promotion);
+    set_request(fixture, "P", "dev", "test", "1.0");
     out->put = fixture_put_of(service->source, "both");
     out->put.media_type = text_of(INDEX_TYPE);
     out->put.references = out->both;
@@ -220,11 +205,41 @@ static void test_merge__a_wrong_one_changes_nothing(void **state)
     }
 }
 
+/* Logs from below LEVEL_7 have merges from an open stage into a closed one. */
+static void test_merge__is_checked_like_a_promotion_only_from_its_level_on(void **state)
+{
+    const struct promotion promotion = {
+        .pipeline = text_of("shop"), .from = text_of("test"), .to = text_of("prod")};
+    const struct attachment_merge back = {.source = text_of("test/a"), .target = text_of("prod/a")};
+
+    (void)state;
+    for (unsigned level = LEVEL_6; level <= LEVEL_7; level++) {
+        struct catalog_fixture fixture;
+        struct catalog_txn txn;
+
+        shop_open_at(&fixture, level);
+        assert_int_equal(
+            shop_pipeline(
+                &fixture, "shop",
+                "{\"stages\":[{\"name\":\"dev\",\"repos\":\"dev/*\",\"write\":\"open\"},"
+                "{\"name\":\"test\",\"repos\":\"test/*\",\"write\":\"promotion-only\","
+                "\"from\":\"dev\"},"
+                "{\"name\":\"prod\",\"repos\":\"prod/*\",\"write\":\"open\",\"from\":\"test\"}]}"),
+            OK);
+        catalog_read(fixture.catalog, &txn);
+        assert_int_equal(merge_admit(&txn, &promotion, &back, fixture.time_ms, NULL),
+                         level == LEVEL_6 ? OK : ERROR_GATE);
+        catalog_read_end(&txn);
+        fixture_release(&fixture);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_merge__the_promotion_waits_and_both_stages_get_everything),
         cmocka_unit_test(test_merge__a_wrong_one_changes_nothing),
+        cmocka_unit_test(test_merge__is_checked_like_a_promotion_only_from_its_level_on),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -2,6 +2,7 @@
 
 #include "promotion/evaluation/webhook.h"
 #include "promotion/holds/holds.h"
+#include "promotion/lifecycle/repetition.h"
 #include "promotion/plans/linked.h"
 #include "tests/lib/release_fixture.h"
 
@@ -42,7 +43,7 @@ struct ask {
     const char *actor, *key, *reason, *tag;
     const char *us; /* The name of a linked promotion to us. */
     bool has_api, has_stable;
-    const struct digest *expect; /* Under the tag in eu. */
+    const struct digest *expect; /* Under the last tag of web in eu. */
 };
 
 static struct bytes text_or(const char *text, const char *otherwise)
@@ -58,7 +59,7 @@ static struct shop_result ask(struct catalog_fixture *fixture, const char *name,
                                               .tags = {tag, text_of("stable")},
                                               .n_tags = 1 + how.has_stable},
                                              {.source = text_of(API), .tag = tag}};
-    struct promotion_expect expect = {text_of("prod/eu/web"), tag,
+    struct promotion_expect expect = {text_of("prod/eu/web"), items[0].tags[how.has_stable],
                                       how.expect != NULL ? *how.expect : (struct digest){0}};
     struct promotion_request request = {.pipeline = text_of("shop"),
                                         .to = text_of("eu"),
@@ -147,6 +148,35 @@ static void test_open__only_the_same_request_gets_it(void **state)
     assert_answer(ask(fixture, "G", (struct ask){0}), "G", "n");
 }
 
+/* The last letter of the oldest other open promotion that is identical, or '-' without one. */
+static char identical_to(struct catalog_fixture *fixture, const char *name)
+{
+    struct promotion promotion = shop_load(fixture, name), other;
+    struct catalog_txn txn;
+    char letter = '-';
+
+    catalog_read(fixture->catalog, &txn);
+    if (repetition_load_identical(&txn, &promotion, &other)) {
+        letter = (char)other.id.data[PROMOTION_ID_SIZE - 1];
+        promotion_destroy(&other);
+    }
+    catalog_read_end(&txn);
+    promotion_destroy(&promotion);
+    return letter;
+}
+
+static void test_open__is_identical_to_the_same_images_of_another_requester(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+
+    assert_answer(ask(fixture, "A", (struct ask){0}), "A", "n");
+    assert_answer(ask(fixture, "B", (struct ask){.has_stable = true}), "B", "n");
+    assert_int_equal(identical_to(fixture, "A"), '-');
+    assert_answer(ask(fixture, "C", (struct ask){.actor = "eve"}), "C", "n");
+    assert_int_equal(identical_to(fixture, "A"), 'C');
+    assert_int_equal(identical_to(fixture, "C"), 'A');
+}
+
 static void test_open__is_found_before_supersede_and_with_a_new_plan(void **state)
 {
     static const char *const rules[] = {",\"supersede\":\"fail\"" APPROVALS,
@@ -222,6 +252,38 @@ static void test_achieved__a_set_gets_the_last_of_its_promotions(void **state)
     assert_answer(ask(fixture, "B", (struct ask){.has_api = true}), "B", "n");
     release(fixture, "C", (struct ask){0});
     assert_answer(ask(fixture, "D", (struct ask){.has_api = true}), "C", "a");
+}
+
+static void test_achieved__needs_every_tag_of_every_image(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    const struct ask both = {.has_api = true, .has_stable = true, .expect = &(struct digest){0}};
+
+    put_regions(fixture, "", CHANNEL APPROVALS);
+    release(fixture, "A", both);
+    assert_answer(ask(fixture, "B", both), "A", "a");
+    (void)fixture_image(fixture, WEB, "next", "2.0.0-rc.1");
+    release(fixture, "C", (struct ask){.tag = "2.0.0-rc.1", .has_stable = true});
+    assert_answer(ask(fixture, "D", (struct ask){.has_api = true}), "A", "a");
+    assert_answer(ask(fixture, "D", both), "D", "n");
+}
+
+static void test_achieved__is_found_in_a_stage_with_two_sources(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+
+    assert_int_equal(
+        shop_pipeline(fixture, "shop",
+                      "{\"stages\":[{\"name\":\"dev\",\"repos\":\"dev/shop/*\",\"write\":\"open\"},"
+                      "{\"name\":\"qa\",\"repos\":\"qa/*\",\"write\":\"open\"},"
+                      "{\"name\":\"eu\",\"repos\":\"prod/eu/*\",\"write\":\"promotion-only\","
+                      "\"from\":[\"dev\",\"qa\"]" APPROVALS "}]}"),
+        OK);
+    (void)fixture_image(fixture, "qa/web", "web", "1.0.0");
+    release(fixture, "A", (struct ask){0});
+    assert_answer(ask(fixture, "B", (struct ask){0}), "A", "a");
+    (void)fixture_image(fixture, "qa/web", "another image", "1.0.0");
+    assert_answer(ask(fixture, "B", (struct ask){0}), "B", "n");
 }
 
 static void test_achieved__a_release_with_a_successor_needs_forward_only(void **state)
@@ -408,11 +470,14 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(test_open__only_the_same_request_gets_it),
+        TEST(test_open__is_identical_to_the_same_images_of_another_requester),
         TEST(test_open__is_found_before_supersede_and_with_a_new_plan),
         TEST(test_open__one_that_cannot_commit_is_not_reused),
         TEST(test_open__a_webhook_that_refused_is_asked_again),
         TEST(test_achieved__needs_all_tags_and_attachments),
         TEST(test_achieved__a_set_gets_the_last_of_its_promotions),
+        TEST(test_achieved__needs_every_tag_of_every_image),
+        TEST(test_achieved__is_found_in_a_stage_with_two_sources),
         TEST(test_achieved__a_release_with_a_successor_needs_forward_only),
         TEST(test_achieved__a_quarantine_counts_but_a_freeze_does_not),
         TEST(test_achieved__a_pushed_image_or_one_without_receipts_passes_the_gates),

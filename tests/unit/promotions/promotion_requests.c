@@ -93,6 +93,22 @@ static void test_request__every_name_must_be_valid(void **state)
     }
 }
 
+static void test_request__a_refusal_names_the_wrong_tag(void **state)
+{
+    static const char *const tags[] = {"-a-long-and-invalid-tag", ATTACHMENT};
+
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        struct draft draft;
+        struct reason why;
+
+        draft_init(&draft);
+        draft.items[1].tags[1] = text_of(tags[i]);
+        assert_int_equal(promotion_request_check(&draft.request, &why), ERROR_INVALID);
+        assert_non_null(strstr(why.text, tags[i]));
+    }
+}
+
 #define NO_HOLD  .hold = ROLLBACK_HOLDS_NONE
 #define ONE_HOLD .hold = ROLLBACK_HOLDS_REPOSITORY
 
@@ -189,6 +205,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_request__every_name_must_be_valid),
+        cmocka_unit_test(test_request__a_refusal_names_the_wrong_tag),
         cmocka_unit_test(test_request__the_terms_of_a_rollback_must_fit_its_items),
         cmocka_unit_test(test_request__each_limit_may_be_reached_but_not_passed),
     };

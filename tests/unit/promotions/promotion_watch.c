@@ -7,37 +7,53 @@
 #include "store/catalog/access/users.h"
 #include "store/catalog/changes.h"
 #include "store/catalog/command.h"
-#include "tests/lib/finding_fixture.h"
+#include "tests/lib/registry_scan_fixture.h"
+#include "tests/lib/set_fixture.h"
 
 /* Promotions are looked at when something that they depend on changed, and not else. */
 
 #define DUE_MAX 256
 
 struct turned {
-    size_t evaluations, due, unverified;
+    size_t evaluations, due, unverified, work;
+    char waits[128]; /* "GATE MS;" for each wait that was reported. */
     char first[PROMOTION_ID_SIZE + 1];
     uint64_t next_ms;
 };
+
+static void note_wait(void *data, const char *gate, uint64_t ms)
+{
+    struct turned *turned = data;
+    size_t used = strlen(turned->waits);
+
+    snprintf(turned->waits + used, sizeof turned->waits - used, "%s %u;", gate, (unsigned)ms);
+}
 
 /* One turn, at the time of the fixture's clock. */
 static struct turned limited_turn(struct catalog_fixture *fixture, struct promotion_watch *watch,
                                   uint64_t spacing_ms, size_t evaluations_max)
 {
     static char due[DUE_MAX][PROMOTION_ID_SIZE + 1], unverified[DUE_MAX][PROMOTION_ID_SIZE + 1];
+    char work[1][PROMOTION_ID_SIZE + 1];
+    struct turned out = {.waits = ""};
     struct watch_turn turn = {.now_ms = fixture->time_ms,
                               .evaluations_max = evaluations_max,
                               .spacing_ms = spacing_ms,
                               .due = due,
                               .due_max = DUE_MAX,
-                              .unverified = unverified};
+                              .unverified = unverified,
+                              .work = work,
+                              .work_max = 1,
+                              .waited = note_wait,
+                              .data = &out};
     uint64_t before = promotion_watch_evaluations(watch);
-    struct turned out;
 
     promotion_watch_turn(watch, &turn);
-    out = (struct turned){.evaluations = promotion_watch_evaluations(watch) - before,
-                          .due = turn.n_due,
-                          .unverified = turn.n_unverified,
-                          .next_ms = turn.next_ms};
+    out.evaluations = promotion_watch_evaluations(watch) - before;
+    out.due = turn.n_due;
+    out.unverified = turn.n_unverified;
+    out.work = turn.n_work;
+    out.next_ms = turn.next_ms;
     if (turn.n_due > 0) {
         snprintf(out.first, sizeof out.first, "%s", due[0]);
     }
@@ -236,6 +252,164 @@ static void test_watch__finds_what_changed_in_its_repositories(void **state)
     promotion_watch_close(watch);
 }
 
+#define PEOPLE "{\"id\":\"people\",\"type\":\"approvals\",\"rules\":[{\"min\":1}]}"
+#define SOAK   "{\"id\":\"soak\",\"type\":\"soak\",\"min\":\"1h\"}"
+
+/* Promotion A waits at these gates, with an image of api and an index of web. The watch has
+ * evaluated it once. */
+static struct promotion_watch *watch_set(struct catalog_fixture *fixture, const char *gates)
+{
+    struct promotion_watch *watch = promotion_watch_open(fixture->catalog);
+    struct digest amd, arm;
+
+    guard(fixture, gates);
+    (void)fixture_image(fixture, "dev/shop/api", "api", "1.0");
+    (void)runnable_index(fixture, "dev/shop/web", &amd, &arm);
+    set_request(fixture, "A", "dev", "prod", "1.0");
+    assert_int_equal(turn(fixture, watch).evaluations, 1);
+    return watch;
+}
+
+static void test_watch__wakes_up_for_each_image_and_platform_of_a_set(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    const struct digest index = digest_of_text("index"), arm = digest_of_text("arm"),
+                        other = runnable_image(fixture, "dev/shop/other", "other", "1.0");
+    struct promotion_watch *watch;
+
+    scanner_cover(fixture, "**");
+    watch = watch_set(fixture, PEOPLE);
+    report(fixture, &index);
+    assert_int_equal(turn(fixture, watch).evaluations, 1);
+    scanner_find(fixture, &other, HIGH(""));
+    assert_int_equal(turn(fixture, watch).evaluations, 0);
+    scanner_find(fixture, &arm, HIGH(""));
+    assert_int_equal(turn(fixture, watch).evaluations, 1);
+    promotion_watch_close(watch);
+}
+
+static void test_watch__has_room_for_all_platforms_of_the_last_image(void **state)
+{
+    enum { PLATFORMS = 64 };
+    struct catalog_fixture *fixture = *state;
+    struct promotion_watch *watch = promotion_watch_open(fixture->catalog);
+    struct manifest_put put = fixture_put_of("dev/shop/web", "index");
+    struct reference platforms[PLATFORMS];
+    const struct bytes tag = text_of("1.0");
+
+    scanner_cover(fixture, "**");
+    guard(fixture, PEOPLE);
+    for (size_t i = 0; i < PLATFORMS; i++) {
+        char name[16];
+
+        snprintf(name, sizeof name, "%zu", i);
+        platforms[i] = (struct reference){
+            REFERENCE_MANIFEST, runnable_image(fixture, "dev/shop/web", name, NULL), strlen(name)};
+    }
+    put.media_type = text_of(INDEX_TYPE);
+    put.references = platforms;
+    put.n_references = PLATFORMS;
+    put.tags = &tag;
+    put.n_tags = 1;
+    assert_int_equal(fixture_put(fixture, &put), OK);
+    (void)fixture_image(fixture, "dev/shop/api", "api", "1.0");
+    set_request(fixture, "A", "dev", "prod", "1.0");
+    assert_int_equal(turn(fixture, watch).evaluations, 1);
+    for (size_t i = 0; i < PLATFORMS; i++) {
+        scanner_find(fixture, &platforms[i].digest, HIGH(""));
+        assert_int_equal(turn(fixture, watch).evaluations, 1);
+    }
+    promotion_watch_close(watch);
+}
+
+static void set_copy(struct catalog_fixture *fixture, const char *content, bool is_present)
+{
+    const struct digest digest = digest_of_text(content);
+    struct buffer command = fixture_command();
+    struct command_id id = fixture_id(fixture);
+
+    command_blob_holders(&command, &id, 2, &digest, 1, is_present, fixture->time_ms);
+    assert_int_equal(fixture_apply(fixture, &command), OK);
+}
+
+static void test_watch__wakes_up_for_copies_only_while_it_waits_for_them(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct promotion_watch *watch = watch_set(fixture, PEOPLE);
+
+    set_copy(fixture, "layer", false);
+    assert_int_equal(turn(fixture, watch).evaluations, 0);
+    fixture->time_ms += WATCH_PERIOD_MS;
+    assert_int_equal(turn(fixture, watch).evaluations, 1);
+    set_copy(fixture, "layer", true);
+    assert_int_equal(turn(fixture, watch).evaluations, 1);
+    promotion_watch_close(watch);
+}
+
+static void test_watch__reports_the_time_at_each_gate_that_does_not_pass(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct promotion_watch *watch = watch_set(fixture, SOAK "," PEOPLE);
+    struct turned turned;
+
+    fixture->time_ms += WATCH_PERIOD_MS;
+    turned = turn(fixture, watch);
+    assert_string_equal(turned.waits, "shop/prod/soak 60000;shop/prod/people 60000;");
+    /* Another leader has reported so long a pause. */
+    fixture->time_ms += 2 * WATCH_PERIOD_MS + 1;
+    turned = turn(fixture, watch);
+    assert_string_equal(turned.waits, "");
+    promotion_watch_close(watch);
+}
+
+static void test_watch__names_a_webhook_to_call_once_the_plan_is_stored(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct promotion_watch *watch =
+        watch_set(fixture, GATE("webhook", ",\"url\":\"https://gates.example/\",\"secret\":\"s\""));
+    const struct digest image = digest_of_text("api");
+    struct digest attached;
+    struct turned turned;
+
+    fixture->time_ms += WATCH_WORK_MS;
+    assert_int_equal(turn(fixture, watch).work, 1);
+    assert_int_equal(shop_attach(fixture, "dev/shop/api", "sbom", &image, &attached), OK);
+    turned = turn(fixture, watch);
+    assert_int_equal(turned.due, 1);
+    assert_int_equal(turned.work, 0);
+    promotion_watch_close(watch);
+}
+
+static void test_watch__does_not_wait_for_a_clock_that_was_set_back(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct promotion_watch *watch;
+
+    fixture->time_ms += 2 * HOUR_MS;
+    watch = watch_set(fixture, PEOPLE);
+    shop_user(fixture, "frank", "prod/**", ACTION_APPROVE);
+    fixture->time_ms -= WATCH_PERIOD_MS / 2;
+    assert_int_equal(turn(fixture, watch).evaluations, 1);
+    fixture->time_ms -= HOUR_MS;
+    assert_int_equal(turn(fixture, watch).evaluations, 1);
+    promotion_watch_close(watch);
+}
+
+static void test_watch__leaves_the_only_request_to_its_requester_for_a_moment(void **state)
+{
+    struct catalog_fixture *fixture = *state;
+    struct promotion_watch *watch = promotion_watch_open(fixture->catalog);
+
+    (void)turn(fixture, watch);
+    (void)fixture_image(fixture, "dev/shop/web", "web", "1.0");
+    assert_int_equal(shop_create(fixture, "A", "test", "dev/shop/web", "1.0").status, OK);
+    shop_user(fixture, "frank", "prod/**", ACTION_APPROVE); /* It concerns all promotions. */
+    assert_int_equal(turn(fixture, watch).due, 0);
+    fixture->time_ms += WATCH_HEAD_START_MS;
+    assert_int_equal(turn(fixture, watch).due, 1);
+    promotion_watch_close(watch);
+}
+
 static void count_change(void *data, const struct change *change)
 {
     (void)change;
@@ -337,12 +511,19 @@ int main(void)
         SHOP_TEST(test_watch__looks_only_at_what_a_change_concerns),
         SHOP_TEST(test_watch__spaces_out_what_concerns_all_promotions),
         SHOP_TEST(test_watch__reaches_the_last_promotion_while_the_first_ones_keep_changing),
-        SHOP_TEST(test_watch__leaves_the_rest_to_the_next_turn_when_its_time_is_over),
-        SHOP_TEST(test_watch__names_evidence_that_nobody_verified),
         SHOP_TEST(test_watch__wakes_up_when_a_gate_said_so),
         SHOP_TEST(test_watch__leaves_a_decision_to_who_made_it_for_a_moment),
         SHOP_TEST(test_watch__finds_what_changed_in_its_repositories),
+        SHOP_TEST(test_watch__wakes_up_for_each_image_and_platform_of_a_set),
+        SHOP_TEST(test_watch__has_room_for_all_platforms_of_the_last_image),
+        SHOP_TEST(test_watch__wakes_up_for_copies_only_while_it_waits_for_them),
+        SHOP_TEST(test_watch__reports_the_time_at_each_gate_that_does_not_pass),
+        SHOP_TEST(test_watch__names_a_webhook_to_call_once_the_plan_is_stored),
+        SHOP_TEST(test_watch__does_not_wait_for_a_clock_that_was_set_back),
+        SHOP_TEST(test_watch__leaves_the_only_request_to_its_requester_for_a_moment),
         SHOP_TEST(test_changes__are_told_or_said_to_be_lost),
+        SHOP_TEST(test_watch__leaves_the_rest_to_the_next_turn_when_its_time_is_over),
+        SHOP_TEST(test_watch__names_evidence_that_nobody_verified),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
