@@ -24,8 +24,8 @@
  *   2. add it to the list below, to gates.js of the web UI, and to topics.c of the help;
  *   3. if decide() reads a table that is in idle[] of promotion/lifecycle/watch.c, remove it there,
  *      so that its changes wake waiting promotions;
- *   4. test it in tests/unit/gates/promotion_gates.c, give it a row in promotion_gate_evidence.c
- *      there, and describe it in docs/reference/gates.md.
+ *   4. test it in tests/unit/gates/promotion_gates.c, give it rows in promotion_two_of_each.c and
+ *      promotion_gate_evidence.c there, and describe it in docs/reference/gates.md.
  *
  * The catalog has the content of manifests, but not of configs and layers. For a new fact, a gate
  * needs a command that stores it there (store/catalog/command.h). image.commit is an example:

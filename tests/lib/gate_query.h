@@ -27,7 +27,7 @@ void query_guard_with(struct catalog_fixture *fixture, const char *keys, const c
 
 /* An entry of an index. */
 struct query_entry {
-    const char *name;     /* That of a manifest which was pushed before. */
+    const char *name;     /* It names a manifest that was pushed before. */
     const char *platform; /* NULL: none. */
     size_t repeats;       /* The number of further entries like this one. */
     bool is_blob;         /* It names a blob instead, as the indexes of build caches do. */

@@ -69,7 +69,7 @@ struct trial_facts {
 };
 
 struct trial_result {
-    char code[64], text[512]; /* Those of the refusal. */
+    char code[64], text[512]; /* They explain a refusal. */
     bool is_committed;
     bool has_everything; /* Prod has every manifest, and each tag names its image. */
     bool is_unchanged;   /* Prod has the same manifests and tags as before the request. */
