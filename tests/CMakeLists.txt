@@ -13,7 +13,7 @@ list(APPEND threaded store_record_size base_log_writer raft_health raft_members 
 list(APPEND threaded node_upstream node_upstream_content node_upstream_habits node_upstream_repositories)
 list(APPEND threaded node_login_checks)
 list(APPEND threaded node_directory_logins node_directory_lookups node_directory_people)
-list(APPEND threaded node_confirmation node_copies node_flusher node_relay node_deletion_jobs node_disk_checks node_pull_check)
+list(APPEND threaded node_confirmation node_copies node_flusher node_relay)
 
 add_library(no_threads OBJECT lib/no_threads.c)
 target_link_libraries(no_threads PRIVATE caisson_flags caisson_warnings)
@@ -46,17 +46,16 @@ endfunction()
 
 # A fake defines functions of the product or of the C library, and the linker would take it for any test that calls one
 # of them. So fakes are libraries of their own, for the tests that are listed here.
-set(fakes blob_cluster fake_resolver fake_upstream scripted_ldap scripted_node traced_calls)
+set(fakes blob_cluster fake_resolver fake_upstream scripted_node traced_calls)
 set(blob_cluster_users node_blob_faults node_blobs node_lockout_guard node_peers_renewal node_remote_blobs node_remotes
     node_scrub node_sender node_upload_limits node_upload_restart node_uploads)
 set(fake_resolver_users base_resolver node_dial raft_names)
 set(fake_upstream_users node_remote_blobs node_remotes)
-set(scripted_ldap_users node_directory_logins node_directory_lookups node_directory_people)
 set(scripted_log_users node_copy_trimmer node_file_checks node_forget node_repair node_repair_backlog node_repair_fetch
     node_small_content)
+list(APPEND scripted_log_users node_deletion_jobs node_disk_checks node_pull_check)
 list(APPEND threaded ${scripted_log_users})
 set(scripted_node_users ${scripted_log_users} node_confirmation node_copies node_flusher node_relay)
-list(APPEND scripted_node_users node_deletion_jobs node_disk_checks node_pull_check)
 set(traced_calls_users store_place store_upload)
 foreach(fake ${fakes})
     add_test_library(${fake} lib/${fake}.c)
