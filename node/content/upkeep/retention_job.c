@@ -181,7 +181,8 @@ static void search_done(struct background_job *search)
 
     periodic_end(&retention->job);
     if (!retention->is_found) {
-        pass_end(retention, true);
+        /* A close ends the search early, and it then finds nothing either. */
+        pass_end(retention, !periodic_is_closing(&retention->job));
     }
     turn(retention);
 }
