@@ -46,7 +46,7 @@ endfunction()
 
 # A fake defines functions of the product or of the C library, and the linker would take it for any test that calls one
 # of them. So fakes are libraries of their own, for the tests that are listed here.
-set(fakes blob_cluster fake_resolver fake_upstream scripted_node traced_calls)
+set(fakes blob_cluster fake_resolver fake_upstream scripted_log scripted_node traced_calls)
 set(blob_cluster_users node_blob_faults node_blobs node_lockout_guard node_peers_renewal node_remote_blobs node_remotes
     node_scrub node_sender node_upload_limits node_upload_restart node_uploads)
 set(fake_resolver_users base_resolver node_dial raft_names)

@@ -20,8 +20,13 @@
 
 #include <fcntl.h>
 #include <string.h>
+#include <sys/syscall.h>
+#include <time.h>
 
 #define BODY_MAX ((size_t)64 * 1024 * 1024)
+#define UPTIME_S 86400 /* The monotonic clock at scripted_open(). */
+/* The real function takes the place of this one if the test links its module. */
+#define REPLACEABLE __attribute__((weak))
 
 struct scripted_node scripted;
 
@@ -117,6 +122,16 @@ void peer_cancel(struct peer_request *request)
     call_of(request)->is_canceled = true;
 }
 
+void peer_pause(struct peer_request *request)
+{
+    call_of(request)->is_paused = true;
+}
+
+void peer_resume(struct peer_request *request)
+{
+    call_of(request)->is_paused = false;
+}
+
 unsigned peer_status(const struct peer_request *request)
 {
     return request->status;
@@ -154,6 +169,20 @@ bool peers_avoids(const struct peers *peers, uint64_t member)
     return members_contain(ids, scripted_ids(scripted.down, ids), member);
 }
 
+bool peers_is_down(const struct peers *peers, uint64_t member)
+{
+    return peers_avoids(peers, member);
+}
+
+bool peers_is_far(struct peers *peers, uint64_t member)
+{
+    struct placement placement;
+
+    (void)peers;
+    placement_here(&scripted.worker, &placement);
+    return placement_count_far(&placement, &member, 1) > 0;
+}
+
 struct peer_name peers_name(const struct peers *peers, uint64_t member)
 {
     struct peer_name name;
@@ -161,6 +190,11 @@ struct peer_name peers_name(const struct peers *peers, uint64_t member)
     (void)peers;
     snprintf(name.text, sizeof name.text, "node-%u", (unsigned)member);
     return name;
+}
+
+struct peer_name peer_name_of(const struct peer_request *request)
+{
+    return peers_name(NULL, call_of(request)->member);
 }
 
 /* The order stays, so tests must list the members of the standby site last. */
@@ -171,7 +205,7 @@ void peers_near_first(struct peers *peers, uint64_t *ids, size_t n)
     (void)n;
 }
 
-void forget_upload_at(struct worker *worker, uint64_t member, const char *uuid)
+REPLACEABLE void forget_upload_at(struct worker *worker, uint64_t member, const char *uuid)
 {
     (void)worker;
     (void)uuid;
@@ -180,24 +214,24 @@ void forget_upload_at(struct worker *worker, uint64_t member, const char *uuid)
 
 /* --- in place of the repair, the log's time and the server ------------------------------------ */
 
-void repair_note_holder(struct repair *repair, uint64_t node, const struct digest *digest,
-                        uint64_t as_of_ms)
+REPLACEABLE void repair_note_holder(struct repair *repair, uint64_t node,
+                                    const struct digest *digest, uint64_t as_of_ms)
 {
     (void)repair;
-    (void)digest;
     (void)as_of_ms;
     list_add(&scripted.noted, node);
+    scripted.last_noted = *digest;
 }
 
-void repair_request(struct repair *repair, const struct digest *digest)
+REPLACEABLE void repair_request(struct repair *repair, const struct digest *digest)
 {
     (void)repair;
     (void)digest;
     scripted.n_repairs++;
 }
 
-void repair_note_write_failure(struct repair *repair, const struct digest *digest,
-                               const struct reason *why)
+REPLACEABLE void repair_note_write_failure(struct repair *repair, const struct digest *digest,
+                                           const struct reason *why)
 {
     (void)repair;
     (void)why;
@@ -211,6 +245,11 @@ uint64_t agreed_stamp_ms(const struct worker *worker)
     return scripted.fixture.time_ms;
 }
 
+uint64_t agreed_time_ms(const struct worker *worker)
+{
+    return agreed_stamp_ms(worker);
+}
+
 void file_close_in_pool(uv_loop_t *loop, int fd)
 {
     (void)loop;
@@ -218,6 +257,16 @@ void file_close_in_pool(uv_loop_t *loop, int fd)
 }
 
 /* --- in place of the timers ------------------------------------------------------------------- */
+
+int clock_gettime(clockid_t id, struct timespec *out)
+{
+    if (id != CLOCK_MONOTONIC) {
+        return (int)syscall(SYS_clock_gettime, id, out);
+    }
+    *out = (struct timespec){.tv_sec = UPTIME_S + (time_t)(scripted.now_ms / 1000),
+                             .tv_nsec = (long)(scripted.now_ms % 1000) * 1000000};
+    return 0;
+}
 
 uint64_t uv_now(const uv_loop_t *loop)
 {
@@ -237,6 +286,17 @@ int uv_timer_stop(uv_timer_t *timer)
 {
     timer->timer_cb = NULL;
     return 0;
+}
+
+int uv_is_active(const uv_handle_t *handle)
+{
+    assert_int_equal(handle->type, UV_TIMER);
+    return ((const uv_timer_t *)handle)->timer_cb != NULL;
+}
+
+uint64_t uv_timer_get_due_in(const uv_timer_t *timer)
+{
+    return timer->timeout - scripted.now_ms;
 }
 
 static void find_earliest_timer(uv_handle_t *handle, void *data)
@@ -275,7 +335,7 @@ static void call_end(struct call *call, enum error error, unsigned status)
 
     call->request = NULL;
     request->status = status;
-    request->events->done(request, error, &(struct reason){"the script says so"});
+    request->events->done(request, error, &(struct reason){.text = "the script says so"});
 }
 
 static bool end_canceled_call(void)
@@ -293,6 +353,10 @@ void scripted_settle(void)
 {
     uv_loop_t *loop = &scripted.worker.loop;
 
+    if (scripted.interrupt_work != NULL && loop->active_reqs.count > 0) {
+        scripted.interrupt_work();
+        scripted.interrupt_work = NULL;
+    }
     /* Only work in the pool keeps the loop alive, since the mailbox has no reference. */
     do {
         uv_ref((uv_handle_t *)&scripted.worker.mailbox.poll);
@@ -344,14 +408,25 @@ void scripted_take(uint64_t member)
     }
 }
 
-void scripted_answer(uint64_t member, unsigned answer)
+void scripted_end(struct call *call, unsigned answer)
 {
     enum error error = answer == NO_CONNECTION ? ERROR_UNAVAILABLE
                        : answer == CUT         ? ERROR_PEER
                        : answer == TIMED_OUT   ? ERROR_TIMEOUT
                                                : OK;
 
-    call_end(scripted_call(member), error, error == OK ? answer : 0);
+    call_end(call, error, error == OK ? answer : 0);
+}
+
+void scripted_answer(uint64_t member, unsigned answer)
+{
+    scripted_end(scripted_call(member), answer);
+}
+
+void scripted_send(struct call *call, unsigned status, struct bytes piece)
+{
+    call->request->status = status;
+    call->request->events->piece(call->request, piece);
 }
 
 /* --- the cluster ------------------------------------------------------------------------------ */
@@ -416,6 +491,7 @@ void scripted_open(const char *members)
     log_set_level(LOG_LEVEL_NONE);
     memset(&scripted, 0, sizeof scripted);
     scripted.self.id = 1;
+    scripted.self.name = "node-under-test";
     fixture_init(&scripted.fixture);
     join_members(members);
     worker->catalog = scripted.fixture.catalog;
@@ -554,6 +630,15 @@ struct bytes scripted_content(size_t size, const char *order)
         memcpy(last_content.data, &n, sizeof n);
     }
     return buffer_view(&last_content);
+}
+
+struct bytes scripted_numbered(size_t number)
+{
+    static char texts[SCRIPTED_NUMBERS][SCRIPTED_NUMBERED_SIZE + 1];
+
+    assert_true(number < SCRIPTED_NUMBERS);
+    snprintf(texts[number], sizeof texts[0], "content number %05u", (unsigned)(uint16_t)number);
+    return text_of(texts[number]);
 }
 
 struct digest scripted_digest(struct bytes content)

@@ -2,13 +2,14 @@
 #define TESTS_LIB_SCRIPTED_NODE_H
 
 /* One worker with a real catalog and real blobs, for which the test plays the other members, the
- * repair and the clock of the timers. Nothing happens unless the test calls one of these
+ * repair and the monotonic clock. Nothing happens unless the test calls one of these
  * functions, so it can choose every answer and the order of events.
  *
  * Members have the ids 1 to 9, and a list of them is a string of digits, such as "23".
  * A fake: it defines the functions of node/core/peers/ and libuv's timers (tests/CMakeLists.txt
- * lists its users). Each test defines control_status() and control_propose(), so that the real
- * control thread is not linked. */
+ * lists its users). Each test defines control_status() and control_propose(), or takes them from
+ * tests/lib/scripted_log.h, so that the real control thread is not linked. A test that calls
+ * repair_open() or forgets_open() gets the real module in place of the fake one. */
 
 #include "base/bytes.h"
 #include "base/digest.h"
@@ -24,7 +25,7 @@
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/directory.h"
 
-#define SCRIPTED_CALLS_MAX  64
+#define SCRIPTED_CALLS_MAX  1100
 #define SCRIPTED_REPOSITORY "dev/a"
 
 /* Answers other than an HTTP status. */
@@ -42,7 +43,7 @@ struct call {
     char headers[200]; /* "Name: value\n" for each. */
     struct buffer body;
     size_t n_taken; /* The bytes of the body that the member has read. */
-    bool is_large, is_streamed, is_complete, is_canceled;
+    bool is_large, is_streamed, is_complete, is_canceled, is_paused;
     const char *answer_headers[4]; /* The test may set names and values, in turns. */
 };
 
@@ -55,10 +56,13 @@ struct scripted_node {
     struct self self; /* Its id is 1 at first. */
     const char *down; /* The members that seem to be down, or NULL. */
     bool is_closing;  /* The result of peers_is_closing(). */
+    /* If set, it is called once, when work has begun in the pool and its callback has not run. */
+    void (*interrupt_work)(void);
     /* What the node has done. */
     struct call calls[SCRIPTED_CALLS_MAX];
     size_t n_calls;
-    struct member_list noted;     /* The holders that were reported to the repair. */
+    struct member_list noted;     /* The holders that were reported to the repair, */
+    struct digest last_noted;     /* and the content of the last report. */
     struct member_list forgotten; /* The members that were told to forget an upload. */
     unsigned n_repairs;           /* Requests to repair the copy here. */
     unsigned n_unwritten;         /* Reports of a file that could not be written, */
@@ -105,6 +109,10 @@ struct upload_id scripted_upload_id(const char *order);
 /* Content of at least two bytes whose digest has a slot with that order, unless that is NULL. It is
  * valid until the next call. */
 struct bytes scripted_content(size_t size, const char *order);
+/* Small content that differs for each number, and stays valid. */
+#define SCRIPTED_NUMBERS       4200u
+#define SCRIPTED_NUMBERED_SIZE 20u
+struct bytes scripted_numbered(size_t number);
 struct digest scripted_digest(struct bytes content);
 /* Gives the content a record with exactly these holders. It writes no file. */
 void scripted_record(struct bytes content, unsigned slot, const char *holders);
@@ -132,5 +140,9 @@ struct call *scripted_call(uint64_t member);
 void scripted_take(uint64_t member);
 /* Ends scripted_call() with a status, or as in the enum above, without running the loop. */
 void scripted_answer(uint64_t member, unsigned answer);
+/* The same for any call. */
+void scripted_end(struct call *call, unsigned answer);
+/* Delivers the next bytes of an answer with this status, without running the loop. */
+void scripted_send(struct call *call, unsigned status, struct bytes piece);
 
 #endif
