@@ -95,10 +95,9 @@ static void fetch_commit_cb(struct upload *upload, void *data, enum error error,
         return;
     }
     fetch->outcome = error;
+    fetch->n_fruitless = 0; /* Otherwise the holder of a small blob would count twice. */
     /* Wrong bytes in an earlier part say nothing about the holders that were asked now. */
-    if (fetch->is_resumed) {
-        fetch->n_fruitless = 0;
-    } else {
+    if (!fetch->is_resumed) {
         fetch->n_wrong++;
     }
     fetch_discard(fetch);
