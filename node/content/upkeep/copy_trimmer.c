@@ -225,9 +225,7 @@ static void told_cb(struct periodic_proposal *propose, enum error error,
     if (error != OK && trimmer->n > 0) {
         trimmer->is_caught_up = false;
     }
-    if (periodic_is_closing(&trimmer->job)) {
-        return; /* The next start removes the released copies. */
-    }
+    /* If the job is closing, no tick comes, and the next start removes the released copies. */
     periodic_after(&trimmer->job, is_told ? 0 : RELEASE_POLL_MS);
 }
 
