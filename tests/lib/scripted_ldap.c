@@ -62,7 +62,7 @@ void clock_run(uv_loop_t *loop, const bool *is_done)
     }
 }
 
-int clock_gettime(clockid_t id, struct timespec *out)
+int still_clock_gettime(clockid_t id, struct timespec *out)
 {
     uint64_t ms = id == CLOCK_REALTIME ? ACCESS_NOW_MS : HOUR_MS + skipped_ms;
 

@@ -2,14 +2,13 @@
 #define TESTS_LIB_SCRIPTED_LDAP_H
 
 /* An LDAP server on 127.0.0.1, in a thread of the test. It checks passwords and evaluates filters
- * on the entries that the test gives it, and fails on request.
- *
- * This is a fake, because it also replaces clock_gettime(): the time of day is always
- * 2027-01-15T08:00:00Z, and the monotonic clock moves only by clock_skip(). */
+ * on the entries that the test gives it, and fails on request. */
 
 #include "node/access/directory/directories.h"
 #include "node/access/directory/ldap_link.h"
 #include "tests/lib/access_fixture.h"
+
+#include <time.h>
 
 #define READER_DN       "cn=reader,dc=x"
 #define READER_PASSWORD "reader's secret"
@@ -82,6 +81,9 @@ void scripted_ldap_use_tls(struct scripted_ldap *server, const struct x509_pair 
 /* Returns the counts since the last call. */
 struct ldap_counts scripted_ldap_counts(struct scripted_ldap *server);
 
+/* For a test's own clock_gettime(). The time of day is always 2027-01-15T08:00:00Z, and the
+ * monotonic clock moves only by clock_skip(). */
+int still_clock_gettime(clockid_t id, struct timespec *out);
 void clock_skip(uint64_t ms);
 /* Runs a loop until a callback sets the flag. The clock skips ahead to each of its timers. */
 void clock_run(uv_loop_t *loop, const bool *is_done);

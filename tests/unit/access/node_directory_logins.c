@@ -1,6 +1,7 @@
 /* Logins with a directory's password at one node: who gets in, as which account and with which
  * groups, what counts while the directory is down, and how many wrong passwords reach it. */
 
+#include "base/clock.h"
 #include "base/memory.h"
 #include "node/access/access.h"
 #include "node/access/directory/library.h"
@@ -13,10 +14,14 @@
 #include "node/access/logins.h"
 #include "node/access/provider_failures.h"
 #include "node/core/peers/outbound.h"
+#include "node/core/peers/peers.h"
+#include "node/core/peers/request.h"
 #include "store/catalog/access/groups.h"
 #include "tests/lib/scripted_ldap.h"
 
 #include <ldap.h>
+#include <sched.h>
+#include <stdatomic.h>
 
 #define N(list) (sizeof(list) / sizeof(list)[0])
 
@@ -70,7 +75,75 @@ void control_read(struct worker *worker, struct control_read *request, control_r
     cb(request, OK);
 }
 
+/* --- the other members ------------------------------------------------------------------------ */
+
+/* A worker that has these peers is the first of three members, and is cut off from the others. */
+static struct peers {
+    uint64_t self;
+} cut_off = {1};
+
+uint64_t peers_self(const struct peers *peers)
+{
+    return peers->self;
+}
+
+size_t peers_of_site(struct peers *peers, uint64_t ids[PEERS_MAX])
+{
+    for (size_t i = 0; i < 3; i++) {
+        ids[i] = peers->self + i;
+    }
+    return 3;
+}
+
+bool peers_is_down(const struct peers *peers, uint64_t member)
+{
+    return member != peers->self;
+}
+
+bool peers_is_closing(const struct peers *peers)
+{
+    (void)peers;
+    return false;
+}
+
+/* The linker needs the next four, although no request is ever sent. */
+void peer_request_init(struct peer_request *request, uint64_t member, const char *method,
+                       const char *target, const struct peer_events *events)
+{
+    (void)request, (void)member, (void)events;
+    fail_msg("a member that is down got %s %s", method, target);
+}
+
+void peer_request_start(struct peers *peers, struct peer_request *request)
+{
+    (void)peers, (void)request;
+}
+
+unsigned peer_status(const struct peer_request *request)
+{
+    return request->status;
+}
+
+const char *peer_answer_header(const struct peer_request *request, const char *name)
+{
+    (void)request, (void)name;
+    return "";
+}
+
 /* --- helpers ---------------------------------------------------------------------------------- */
+
+static atomic_uint n_lookups;
+
+static void watch_lookup(void *failures, const struct directory_lookup *lookup)
+{
+    directory_failures_report(failures, lookup);
+    n_lookups++;
+}
+
+int clock_gettime(clockid_t id, struct timespec *out)
+{
+    return still_clock_gettime(id, out);
+}
 
 static int setup(void **state)
 {
@@ -88,8 +161,8 @@ static int setup(void **state)
     fixture->logins = logins_directory(access_logins(worker->access));
     directory_logins_use(fixture->logins,
                          directories_open(worker->catalog, outbound_rules(worker->outbound),
-                                          directory_failures_report,
-                                          access_provider_failures(worker->access)));
+                                          watch_lookup, access_provider_failures(worker->access)));
+    n_lookups = 0;
     n_proposals = 0;
     has_quorum = true;
     *state = fixture;
@@ -403,14 +476,16 @@ static void test_outage__is_no_excuse_for_a_local_users_wrong_password(void **st
     assert_int_equal(log_in(fixture, "alice", "wrong"), ERROR_UNAVAILABLE);
 }
 
-static void test_login__without_a_directory_is_refused(void **state)
+static void test_login__is_refused_only_while_there_is_no_directory(void **state)
 {
     struct fixture *fixture = *state;
 
     ACCESS_APPLY(fixture->node, command_group_delete, text_of("web"));
     ACCESS_APPLY(fixture->node, command_provider_delete, text_of("corp"));
     assert_int_equal(log_in(fixture, "ann", ANN_SECRET), ERROR_UNAUTHORIZED);
-    assert_int_equal(passwords_sent(fixture), 0);
+    ldap_put_directory(fixture->node, "corp", NULL, fixture->corp, NULL);
+    ldap_map_group(fixture->node, "web", "corp", GROUP_DN("web"));
+    assert_int_equal(log_in(fixture, "ann", ANN_SECRET), OK);
 }
 
 /* --- two directories -------------------------------------------------------------------------- */
@@ -503,10 +578,14 @@ static void test_wrong_passwords__at_once_take_turns(void **state)
     static const char *const passwords[] = {"wrong 1", "wrong 2", "wrong 3", "wrong 4", "wrong 5"};
     struct fixture *fixture = *state;
     struct login logins[N(passwords)];
+    uint64_t began_ms = clock_monotonic_ms();
     unsigned n_delayed = 0;
 
     for (size_t i = 0; i < N(logins); i++) {
         start(fixture, &logins[i], "ann", passwords[i]);
+    }
+    while (n_lookups < N(logins)) { /* All have found the person before any goes on. */
+        (void)sched_yield();
     }
     for (size_t i = 0; i < N(logins); i++) {
         assert_int_not_equal(finish(fixture, &logins[i]), OK);
@@ -514,6 +593,7 @@ static void test_wrong_passwords__at_once_take_turns(void **state)
                      logins[i].check.retry_ms == FAILED_ATTEMPTS_MS;
     }
     assert_int_equal(n_delayed, N(logins) - FAILED_ATTEMPTS_MAX);
+    assert_int_equal(clock_monotonic_ms(), began_ms); /* None had to poll for its turn. */
     assert_int_equal(passwords_sent(fixture), FAILED_ATTEMPTS_MAX);
 }
 
@@ -578,6 +658,25 @@ static void test_wrong_passwords__at_the_limit_let_the_right_one_in_only_as_offl
     assert_int_equal(passwords_sent(fixture), 0);
 }
 
+/* The node's share is one wrong password. It cannot tell whether the right one was changed since.
+ */
+static void test_wrong_passwords__reach_the_directory_once_from_a_node_that_is_cut_off(void **state)
+{
+    struct fixture *fixture = *state;
+
+    fixture->node->worker.peers = &cut_off;
+    scripted_ldap_put(fixture->corp, ANN "|modifyTimestamp=1");
+    assert_int_equal(log_in(fixture, "ann", ANN_SECRET), OK);
+    clock_skip(DIRECTORY_RIGHT_MS);
+    assert_int_equal(log_in(fixture, "ann", "wrong 1"), ERROR_UNAUTHORIZED);
+    assert_int_equal(passwords_sent(fixture), 2);
+    scripted_ldap_put(fixture->corp, ANN "|modifyTimestamp=2");
+    assert_int_equal(log_in(fixture, "ann", "wrong 2"), ERROR_BUSY);
+    assert_int_equal(log_in(fixture, "ann", ANN_SECRET), OK);
+    assert_true(fixture->last.check.is_offline);
+    assert_int_equal(passwords_sent(fixture), 0);
+}
+
 static void test_wrong_passwords__of_a_local_user_are_refused_also_past_the_limit(void **state)
 {
     struct fixture *fixture = *state;
@@ -601,7 +700,7 @@ int main(void)
         TEST(test_outage__lets_in_only_a_password_that_was_right_recently),
         TEST(test_outage__does_not_revive_a_password_that_was_refused_since),
         TEST(test_outage__is_no_excuse_for_a_local_users_wrong_password),
-        TEST(test_login__without_a_directory_is_refused),
+        TEST(test_login__is_refused_only_while_there_is_no_directory),
         TEST(test_directories__the_first_that_knows_a_name_decides),
         TEST(test_logins__at_once_share_only_the_result_of_the_same_password),
         TEST(test_wrong_passwords__reach_the_directory_only_three_times),
@@ -609,6 +708,7 @@ int main(void)
         TEST(test_wrong_passwords__count_unless_the_directory_did_not_check_them),
         TEST(test_wrong_passwords__of_strangers_do_not_lock_out_the_right_one),
         TEST(test_wrong_passwords__at_the_limit_let_the_right_one_in_only_as_offline),
+        TEST(test_wrong_passwords__reach_the_directory_once_from_a_node_that_is_cut_off),
         TEST(test_wrong_passwords__of_a_local_user_are_refused_also_past_the_limit),
     };
 

@@ -42,6 +42,11 @@ static void watch_nothing(void *data, const struct directory_lookup *lookup)
     (void)lookup;
 }
 
+int clock_gettime(clockid_t id, struct timespec *out)
+{
+    return still_clock_gettime(id, out);
+}
+
 static int setup(void **state)
 {
     struct fixture *fixture = memory_zero(sizeof *fixture);
@@ -203,6 +208,24 @@ static void test_link__refuses_a_malformed_filter(void **state)
     assert_int_equal(ldap_link_matches(link, PERSON_DN("ann"), "(uid=ann)", &matches, NULL), OK);
     assert_true(matches);
     ldap_link_close(link);
+}
+
+/* The request is too large for the socket's buffer, so that sending it fails. */
+static void test_link__to_a_server_that_has_stopped_fails_at_once(void **state)
+{
+    const size_t size = (size_t)8 * 1024 * 1024;
+    struct scripted_ldap *server = scripted_ldap_open();
+    char *password = memory_zero(size);
+    struct bind_answer answer;
+    struct ldap_link *link;
+
+    (void)state;
+    assert_int_equal(open_link(server, LDAP_PLAIN, "", &link), OK);
+    scripted_ldap_close(server);
+    assert_int_equal(ldap_link_bind(link, READER_DN, bytes_of(password, size), &answer, NULL),
+                     ERROR_UNAVAILABLE);
+    ldap_link_close(link);
+    free(password);
 }
 
 /* --- one server ------------------------------------------------------------------------------- */
@@ -735,6 +758,7 @@ int main(void)
         TEST(test_link__needs_a_certificate_for_its_address_from_its_ca),
         TEST(test_trust__needs_a_certificate_for_the_whole_host_name),
         TEST(test_link__refuses_a_malformed_filter),
+        TEST(test_link__to_a_server_that_has_stopped_fails_at_once),
         TEST(test_password__is_right_only_if_the_server_says_so),
         TEST(test_password__that_is_accepted_may_still_need_a_change),
         TEST(test_steps__are_recorded_while_there_is_room),

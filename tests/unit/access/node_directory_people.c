@@ -37,6 +37,11 @@ struct fixture {
     struct reason why;
 };
 
+int clock_gettime(clockid_t id, struct timespec *out)
+{
+    return still_clock_gettime(id, out);
+}
+
 static int setup(void **state)
 {
     struct fixture *fixture = memory_zero(sizeof *fixture);
@@ -274,6 +279,18 @@ static void test_state__is_the_same_by_name_by_id_and_in_a_sample(void **state)
         expect(row, sample[0].state, PERSON_ACTIVE);
         expect(row, sample[1].state, states[i].state);
     }
+}
+
+static void test_state__in_a_global_catalog_needs_no_expiry(void **state)
+{
+    struct fixture *fixture = *state;
+
+    SERVE(fixture, ROOT_AD, ANN "|userAccountControl=512", BEN);
+    fixture->traits.is_global_catalog = true;
+    assert_int_equal(find(fixture, "ann"), OK);
+    assert_int_equal(fixture->person.state, PERSON_ACTIVE);
+    assert_int_equal(find(fixture, "ben"), OK);
+    assert_int_equal(fixture->person.state, PERSON_HIDDEN);
 }
 
 static void test_state__that_cannot_be_confirmed_is_an_error(void **state)
@@ -617,6 +634,7 @@ int main(void)
         TEST(test_name__with_a_domain_finds_only_people_of_that_domain),
         TEST(test_id__is_the_servers_own_and_is_never_cut),
         TEST(test_state__is_the_same_by_name_by_id_and_in_a_sample),
+        TEST(test_state__in_a_global_catalog_needs_no_expiry),
         TEST(test_state__that_cannot_be_confirmed_is_an_error),
         TEST(test_stamp__follows_the_password_and_not_wrong_attempts),
         TEST(test_ids__find_each_person_at_their_own_place),
