@@ -11,9 +11,7 @@ list(APPEND threaded cli_place node_dial node_operator_file promotion_policy_cac
 list(APPEND threaded store_record_size base_log_writer raft_health raft_members node_access_log cli_backup_store node_lockout_guard node_http_record node_page node_peers_renewal
     node_remote_blobs node_remote_names node_restore node_upload_limits node_upload_restart node_virtual_names raft_busy raft_bootstrap store_left store_remote_settings)
 list(APPEND threaded node_upstream node_upstream_content node_upstream_habits node_upstream_repositories)
-list(APPEND threaded node_login_checks)
-list(APPEND threaded node_directory_logins node_directory_lookups node_directory_people)
-list(APPEND threaded node_confirmation node_copies node_flusher node_relay)
+list(APPEND threaded node_directory_logins node_directory_lookups node_directory_people node_login_checks)
 
 add_library(no_threads OBJECT lib/no_threads.c)
 target_link_libraries(no_threads PRIVATE caisson_flags caisson_warnings)
@@ -51,11 +49,11 @@ set(blob_cluster_users node_blob_faults node_blobs node_lockout_guard node_peers
     node_scrub node_sender node_upload_limits node_upload_restart node_uploads)
 set(fake_resolver_users base_resolver node_dial raft_names)
 set(fake_upstream_users node_remote_blobs node_remotes)
-set(scripted_log_users node_copy_trimmer node_file_checks node_forget node_repair node_repair_backlog node_repair_fetch
-    node_small_content)
-list(APPEND scripted_log_users node_deletion_jobs node_disk_checks node_pull_check)
-list(APPEND threaded ${scripted_log_users})
-set(scripted_node_users ${scripted_log_users} node_confirmation node_copies node_flusher node_relay)
+set(scripted_node_users node_confirmation node_copies node_copy_trimmer node_deletion_jobs node_disk_checks
+    node_file_checks node_flusher node_forget node_pull_check node_relay node_repair node_repair_backlog
+    node_repair_fetch node_small_content)
+set(scripted_log_users ${scripted_node_users})
+list(APPEND threaded ${scripted_node_users})
 set(traced_calls_users store_place store_upload)
 foreach(fake ${fakes})
     add_test_library(${fake} lib/${fake}.c)

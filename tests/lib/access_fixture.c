@@ -14,6 +14,7 @@
 #include "store/catalog/access/keys.h"
 #include "store/catalog/access/token_keys.h"
 #include "store/catalog/access/trust.h"
+#include "tests/lib/quoted_json.h"
 
 #include <signal.h>
 
@@ -120,28 +121,22 @@ void access_propose(struct worker *worker, struct control_propose *request, cont
 
 static struct bytes with_double_quotes(const char *text, char out[TEXT_MAX])
 {
-    assert_in_range(snprintf(out, TEXT_MAX, "%s", text), 0, TEXT_MAX - 1);
-    for (char *at = strchr(out, '\''); at != NULL; at = strchr(at, '\'')) {
-        *at = '"';
-    }
+    char *json = quoted_text(text);
+
+    assert_in_range(snprintf(out, TEXT_MAX, "%s", json), 0, TEXT_MAX - 1);
+    free(json);
     return text_of(out);
 }
 
 json_t *access_json(const char *format, ...)
 {
-    char text[TEXT_MAX], quoted[TEXT_MAX];
+    char text[TEXT_MAX];
     va_list arguments;
-    json_t *json;
 
     va_start(arguments, format);
     vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    (void)with_double_quotes(text, quoted);
-    json = json_loads(quoted, JSON_DECODE_ANY, NULL);
-    if (json == NULL) {
-        fail_msg("this is not JSON: %s", quoted);
-    }
-    return json;
+    return quoted_json(text);
 }
 
 /* Returns the text up to the next separator, and moves behind that. */

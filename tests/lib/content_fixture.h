@@ -18,8 +18,7 @@
 /* Compare two numbers, and name the row of a table if they differ. */
 #define EXPECT(row, actual, expected)                                                              \
     content_expect(row, #actual, (uint64_t)(actual), (uint64_t)(expected))
-#define N_ROWS(table) (sizeof(table) / sizeof((table)[0]))
-#define ADMIN         text_of("admin")
+#define ADMIN text_of("admin")
 
 /* The parts of these macros. */
 struct buffer *content_command(void);

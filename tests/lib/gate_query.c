@@ -17,19 +17,9 @@ static const char *or_else(const char *text, const char *fallback)
     return text != NULL ? text : fallback;
 }
 
-char *query_json(const char *text)
-{
-    char *json = bytes_to_string(text_of(text));
-
-    for (char *quote = strchr(json, '\''); quote != NULL; quote = strchr(quote, '\'')) {
-        *quote = '"';
-    }
-    return json;
-}
-
 enum error query_pipeline(struct catalog_fixture *fixture, const char *name, const char *document)
 {
-    char *json = query_json(document);
+    char *json = quoted_text(document);
     enum error error = shop_pipeline(fixture, name, json);
 
     free(json);
@@ -38,11 +28,11 @@ enum error query_pipeline(struct catalog_fixture *fixture, const char *name, con
 
 void query_guard_with(struct catalog_fixture *fixture, const char *keys, const char *members)
 {
-    char gate[2048], *gate_json, *keys_json = query_json(keys);
+    char gate[2048], *gate_json, *keys_json = quoted_text(keys);
     enum error error;
 
     snprintf(gate, sizeof gate, "{'id':'g',%s}", members);
-    gate_json = query_json(gate);
+    gate_json = quoted_text(gate);
     error = evidence_guard(fixture, keys_json, gate_json);
     free(gate_json);
     free(keys_json);
@@ -112,7 +102,7 @@ static size_t list_entries(struct catalog_fixture *fixture, const struct query_m
 
 static void add_job(struct buffer *command, const char *job)
 {
-    char *text = query_json(job);
+    char *text = quoted_text(job);
     json_t *claims = json_loads(text, 0, NULL);
     struct buffer origin = fixture_command();
 
@@ -127,7 +117,7 @@ static void add_job(struct buffer *command, const char *job)
 struct digest query_push(struct catalog_fixture *fixture, struct query_manifest manifest)
 {
     struct reference *references = memory_zero(QUERY_REFERENCES_MAX * sizeof *references);
-    char *annotations = query_json(or_else(manifest.annotations, ""));
+    char *annotations = quoted_text(or_else(manifest.annotations, ""));
     struct bytes tag = text_of(or_else(manifest.tag, ""));
     struct buffer command = fixture_command();
     const char *type = "";
@@ -162,7 +152,7 @@ struct digest query_push(struct catalog_fixture *fixture, struct query_manifest 
 struct digest query_attach(struct catalog_fixture *fixture, unsigned position,
                            const struct digest *subject, struct found found)
 {
-    char name[64], *details = query_json(or_else(found.details, "{}"));
+    char name[64], *details = quoted_text(or_else(found.details, "{}"));
     struct digest evidence;
     unsigned attempt = 0;
 

@@ -4,6 +4,7 @@
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
 #include "tests/lib/finding_fixture.h"
+#include "tests/lib/quoted_json.h"
 
 /* Asks one gate about a planned promotion, over the catalog of promotion_fixture.h. Unlike a
  * commit, this shows the whole outcome and changes nothing. All JSON in the arguments may have '
@@ -11,9 +12,6 @@
 
 #define QUERY_WEB        "dev/shop/web"
 #define QUERY_IMAGES_MAX 3
-
-/* A copy of the text with " in place of each '. The caller frees it. */
-char *query_json(const char *text);
 
 /* Create or replace a pipeline. */
 enum error query_pipeline(struct catalog_fixture *fixture, const char *name, const char *document);

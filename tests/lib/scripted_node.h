@@ -7,9 +7,8 @@
  *
  * Members have the ids 1 to 9, and a list of them is a string of digits, such as "23".
  * A fake: it defines the functions of node/core/peers/ and libuv's timers (tests/CMakeLists.txt
- * lists its users). Each test defines control_status() and control_propose(), or takes them from
- * tests/lib/scripted_log.h, so that the real control thread is not linked. A test that calls
- * repair_open() or forgets_open() gets the real module in place of the fake one. */
+ * lists its users). scripted_log.h replaces the control thread. A test that calls repair_open() or
+ * forgets_open() gets the real module in place of the fake one. */
 
 #include "base/bytes.h"
 #include "base/digest.h"

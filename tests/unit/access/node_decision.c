@@ -25,8 +25,7 @@ static const char *const places[] = {"dev/web", "dev/a/b",   "prod/web/a", "prod
 static const unsigned actions[] = {ACTION_PULL,    ACTION_PUSH,  ACTION_APPROVE, ACTION_ADMIN,
                                    ACTION_ADD,     ACTION_RETAG, ACTION_DELETE,  ACTION_ATTACH,
                                    ACTION_PROMOTE, ACTION_AUDIT};
-#define N(list) (sizeof(list) / sizeof(list)[0])
-#define TRIPLES (USERS * N(actions) * N(places)) /* All that there are. */
+#define TRIPLES (USERS * COUNT(actions) * COUNT(places)) /* All that there are. */
 
 struct test_grant {
     size_t glob;
@@ -55,13 +54,13 @@ static void choose_grants(struct subject *subject, bool is_anonymous)
 {
     subject->n = any(GRANTS + 1);
     for (size_t i = 0; i < subject->n; i++) {
-        unsigned grant = actions[any(N(actions))] | actions[any(N(actions))];
+        unsigned grant = actions[any(COUNT(actions))] | actions[any(COUNT(actions))];
 
         /* Administrators of everything would leave little to decide. */
         grant &= any(8) > 0 ? ~(unsigned)ACTION_ADMIN : ~0u;
         grant = is_anonymous || grant == 0 ? ACTION_PULL : grant;
         subject->grants[i] =
-            (struct test_grant){any(N(globs)), grant | (any(4) == 0 ? GRANT_DENIES : 0)};
+            (struct test_grant){any(COUNT(globs)), grant | (any(4) == 0 ? GRANT_DENIES : 0)};
     }
 }
 
@@ -208,8 +207,8 @@ static void test_decision__explanation_and_rules_agree(void **state)
     put_subjects(&fixture);
     catalog_read(fixture.catalog, &txn);
     for (unsigned i = 0; i < TRIPLES; i++) {
-        unsigned user = i % USERS, action = actions[i / USERS % N(actions)];
-        const char *place = places[i / USERS / N(actions)];
+        unsigned user = i % USERS, action = actions[i / USERS % COUNT(actions)];
+        const char *place = places[i / USERS / COUNT(actions)];
         struct identity identity;
         struct access_view view;
         struct decision decision = {

@@ -23,8 +23,6 @@
 #include <sched.h>
 #include <stdatomic.h>
 
-#define N(list) (sizeof(list) / sizeof(list)[0])
-
 #define ANN        PERSON("ann")
 #define BEN        PERSON("ben")
 #define ANN_SECRET "ann's secret"
@@ -182,13 +180,6 @@ static int teardown(void **state)
 }
 
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
-
-static void expect(const char *row, int found, int expected)
-{
-    if (found != expected) {
-        fail_msg("%s: expected %d, but found %d", row, expected, found);
-    }
-}
 
 static void checked_cb(struct login_check *check, enum error error)
 {
@@ -353,7 +344,7 @@ static void test_newcomer__needs_a_mapped_group_and_a_name_that_is_free_or_linke
     ACCESS_APPLY(fixture->node, command_external_link, text_of("bob"), text_of("corp"), BYTES_NONE);
     ACCESS_APPLY(fixture->node, command_external_link, text_of("carol"), text_of("sso"),
                  BYTES_NONE);
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         struct directory_lookup lookup = {.provider = "corp", .person = {.id = "id", .id_size = 2}};
         char account[ACTOR_MAX + 1];
         struct catalog_txn txn;
@@ -361,13 +352,15 @@ static void test_newcomer__needs_a_mapped_group_and_a_name_that_is_free_or_linke
         snprintf(lookup.person.name, sizeof lookup.person.name, "%s", rows[i].name);
         lookup.groups.n_mapped = rows[i].admission != ADMISSION_NO_GROUP;
         catalog_read(fixture->node->worker.catalog, &txn);
-        expect(rows[i].name, directory_admission(&txn, &lookup, account, NULL), rows[i].admission);
+        assert_row_equal(rows[i].name, directory_admission(&txn, &lookup, account, NULL),
+                         rows[i].admission);
         catalog_read_end(&txn);
         n_proposals = 0;
-        expect(rows[i].name, log_in(fixture, rows[i].name, rows[i].password), rows[i].error);
+        assert_row_equal(rows[i].name, log_in(fixture, rows[i].name, rows[i].password),
+                         rows[i].error);
         assert_string_equal(fixture->last.account, rows[i].error == OK ? rows[i].name : "");
         /* The log decides about a name, because this node may be behind. */
-        expect(rows[i].name, (int)n_proposals, rows[i].admission != ADMISSION_NO_GROUP);
+        assert_row_equal(rows[i].name, (int)n_proposals, rows[i].admission != ADMISSION_NO_GROUP);
     }
     assert_group(fixture, "alice", "");
 }
@@ -400,21 +393,22 @@ static void test_state__of_a_person_decides_although_the_password_is_right(void 
     };
     struct fixture *fixture = *state;
 
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         const char *row = rows[i].attributes;
         int n_reports = count_reports(fixture);
 
         clock_skip(DIRECTORY_OFFLINE_MS);
         scripted_ldap_put(fixture->corp, ANN "%s", row);
-        expect(row, log_in(fixture, "ann", ANN_SECRET), rows[i].error);
-        expect(row, (int)passwords_sent(fixture), rows[i].is_sent);
-        expect(row, fixture->last.check.must_change, rows[i].must_change);
-        expect(row, count_reports(fixture) - n_reports, rows[i].error == ERROR_UNAUTHORIZED);
+        assert_row_equal(row, log_in(fixture, "ann", ANN_SECRET), rows[i].error);
+        assert_row_equal(row, (int)passwords_sent(fixture), rows[i].is_sent);
+        assert_row_equal(row, fixture->last.check.must_change, rows[i].must_change);
+        assert_row_equal(row, count_reports(fixture) - n_reports,
+                         rows[i].error == ERROR_UNAUTHORIZED);
         /* The next answer is the same, and a stranger learns nothing. */
-        expect(row, log_in(fixture, "ann", ANN_SECRET), rows[i].error);
-        expect(row, fixture->last.check.why.text[0] != '\0',
-               rows[i].must_change || rows[i].error == ERROR_UNAVAILABLE);
-        expect(row, log_in(fixture, "ann", "wrong"), ERROR_UNAUTHORIZED);
+        assert_row_equal(row, log_in(fixture, "ann", ANN_SECRET), rows[i].error);
+        assert_row_equal(row, fixture->last.check.why.text[0] != '\0',
+                         rows[i].must_change || rows[i].error == ERROR_UNAVAILABLE);
+        assert_row_equal(row, log_in(fixture, "ann", "wrong"), ERROR_UNAUTHORIZED);
         assert_string_equal(fixture->last.check.why.text, "");
         (void)passwords_sent(fixture);
     }
@@ -534,26 +528,26 @@ static void test_logins__at_once_share_only_the_result_of_the_same_password(void
                                           {"ben", ANN_SECRET, ""},
                                           {"ben", BEN_SECRET, "ben"}};
     struct fixture *fixture = *state;
-    struct login logins[3 * N(rows)];
+    struct login logins[3 * COUNT(rows)];
 
-    for (size_t i = 0; i < N(logins); i++) {
-        start(fixture, &logins[i], rows[i % N(rows)][0], rows[i % N(rows)][1]);
+    for (size_t i = 0; i < COUNT(logins); i++) {
+        start(fixture, &logins[i], rows[i % COUNT(rows)][0], rows[i % COUNT(rows)][1]);
     }
-    for (size_t i = 0; i < N(logins); i++) {
-        const char *account = rows[i % N(rows)][2];
+    for (size_t i = 0; i < COUNT(logins); i++) {
+        const char *account = rows[i % COUNT(rows)][2];
 
         assert_int_equal(finish(fixture, &logins[i]), account[0] != '\0' ? OK : ERROR_UNAUTHORIZED);
         assert_string_equal(logins[i].account, account);
     }
-    assert_int_equal(passwords_sent(fixture), N(rows));
+    assert_int_equal(passwords_sent(fixture), COUNT(rows));
 }
 
 static void try_wrong_passwords(struct fixture *fixture, const char *name, enum error expected)
 {
     static const char *const passwords[FAILED_ATTEMPTS_MAX] = {"wrong 1", "wrong 2", "wrong 3"};
 
-    for (size_t i = 0; i < N(passwords); i++) {
-        expect(passwords[i], log_in(fixture, name, passwords[i]), expected);
+    for (size_t i = 0; i < COUNT(passwords); i++) {
+        assert_row_equal(passwords[i], log_in(fixture, name, passwords[i]), expected);
     }
 }
 
@@ -577,22 +571,22 @@ static void test_wrong_passwords__at_once_take_turns(void **state)
 {
     static const char *const passwords[] = {"wrong 1", "wrong 2", "wrong 3", "wrong 4", "wrong 5"};
     struct fixture *fixture = *state;
-    struct login logins[N(passwords)];
+    struct login logins[COUNT(passwords)];
     uint64_t began_ms = clock_monotonic_ms();
     unsigned n_delayed = 0;
 
-    for (size_t i = 0; i < N(logins); i++) {
+    for (size_t i = 0; i < COUNT(logins); i++) {
         start(fixture, &logins[i], "ann", passwords[i]);
     }
-    while (n_lookups < N(logins)) { /* All have found the person before any goes on. */
+    while (n_lookups < COUNT(logins)) { /* All have found the person before any goes on. */
         (void)sched_yield();
     }
-    for (size_t i = 0; i < N(logins); i++) {
+    for (size_t i = 0; i < COUNT(logins); i++) {
         assert_int_not_equal(finish(fixture, &logins[i]), OK);
         n_delayed += logins[i].error == ERROR_BUSY &&
                      logins[i].check.retry_ms == FAILED_ATTEMPTS_MS;
     }
-    assert_int_equal(n_delayed, N(logins) - FAILED_ATTEMPTS_MAX);
+    assert_int_equal(n_delayed, COUNT(logins) - FAILED_ATTEMPTS_MAX);
     assert_int_equal(clock_monotonic_ms(), began_ms); /* None had to poll for its turn. */
     assert_int_equal(passwords_sent(fixture), FAILED_ATTEMPTS_MAX);
 }

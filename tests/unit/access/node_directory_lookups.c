@@ -20,8 +20,6 @@
 #include <sched.h>
 #include <unistd.h>
 
-#define N(list) (sizeof(list) / sizeof(list)[0])
-
 #define ANN PERSON("ann")
 #define WEB GROUP("web") MEMBER(PERSON_DN("ann"))
 
@@ -85,13 +83,6 @@ static int teardown(void **state)
 
 #define TEST(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 
-static void expect(const char *row, int found, int expected)
-{
-    if (found != expected) {
-        fail_msg("%s: expected %d, but found %d", row, expected, found);
-    }
-}
-
 static struct deadline new_deadline(void)
 {
     return (struct deadline){clock_monotonic_ms() + LOOKUP_MS, NULL};
@@ -140,12 +131,13 @@ static void test_link__needs_a_certificate_for_its_address_from_its_ca(void **st
     /* A server without TLS gets no password. */
     assert_int_equal(open_link(fixture->first, LDAP_STARTTLS, ca, &link), ERROR_DENIED);
     assert_int_equal(open_link(fixture->first, LDAP_TLS, ca, &link), ERROR_UNAVAILABLE);
-    for (size_t i = 0; i < 2 * N(rows); i++) {
+    for (size_t i = 0; i < 2 * COUNT(rows); i++) {
         enum ldap_safety safety = i % 2 == 0 ? LDAP_TLS : LDAP_STARTTLS;
         struct x509_pair pair = make_certificate(rows[i / 2].san, &cas[rows[i / 2].issuer]);
 
         scripted_ldap_use_tls(fixture->first, &pair, safety);
-        expect(rows[i / 2].name, open_link(fixture->first, safety, ca, &link), rows[i / 2].error);
+        assert_row_equal(rows[i / 2].name, open_link(fixture->first, safety, ca, &link),
+                         rows[i / 2].error);
         if (link != NULL) {
             assert_int_equal(
                 ldap_link_bind(link, READER_DN, text_of(READER_PASSWORD), &answer, NULL), OK);
@@ -176,18 +168,18 @@ static void test_trust__needs_a_certificate_for_the_whole_host_name(void **state
     struct fixture *fixture = *state;
 
     scripted_ldap_use_tls(fixture->first, &pair, LDAP_TLS);
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         SSL *ssl = server_trust_open(text_of(ca), rows[i].host, NULL);
         int fd;
 
         /* RFC 6066 allows only names in the handshake. */
-        expect(rows[i].host, SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name) != NULL,
-               rows[i].is_name);
+        assert_row_equal(rows[i].host, SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name) != NULL,
+                         rows[i].is_name);
         assert_int_equal(socket_connect("127.0.0.1", scripted_ldap_port(fixture->first), NULL, true,
                                         &deadline, &fd, NULL),
                          OK);
         assert_true(fcntl(fd, F_SETFL, 0) == 0 && SSL_set_fd(ssl, fd) == 1);
-        expect(rows[i].host, SSL_connect(ssl) == 1, rows[i].is_trusted);
+        assert_row_equal(rows[i].host, SSL_connect(ssl) == 1, rows[i].is_trusted);
         SSL_free(ssl);
         close(fd);
     }
@@ -286,12 +278,15 @@ static void test_password__is_right_only_if_the_server_says_so(void **state)
     assert_int_equal(check_password(fixture, PERSON_ACTIVE, "ann's secre"), ERROR_UNAUTHORIZED);
     assert_int_equal(check_password(fixture, PERSON_LOCKED, "wrong"), ERROR_UNAUTHORIZED);
     assert_true(lookup->is_account_refused);
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         scripted_ldap_fail(fixture->first, rows[i].fault);
-        expect(rows[i].name, check_password(fixture, PERSON_ACTIVE, "ann's secret"), rows[i].error);
-        expect(rows[i].name, lookup->is_account_refused, rows[i].is_account_refused);
-        expect(rows[i].name, lookup->is_unclear, rows[i].fault.hangs_up || rows[i].fault.is_mute);
-        expect(rows[i].name, fixture->is_final, true); /* No other server gets the password. */
+        assert_row_equal(rows[i].name, check_password(fixture, PERSON_ACTIVE, "ann's secret"),
+                         rows[i].error);
+        assert_row_equal(rows[i].name, lookup->is_account_refused, rows[i].is_account_refused);
+        assert_row_equal(rows[i].name, lookup->is_unclear,
+                         rows[i].fault.hangs_up || rows[i].fault.is_mute);
+        assert_row_equal(rows[i].name, fixture->is_final,
+                         true); /* No other server gets the password. */
     }
 }
 
@@ -319,12 +314,13 @@ static void test_password__that_is_accepted_may_still_need_a_change(void **state
     };
     struct fixture *fixture = *state;
 
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         LDAP_FAIL(fixture->first, .controls = rows[i].controls);
-        expect(rows[i].name, check_password(fixture, PERSON_ACTIVE, "ann's secret"), OK);
-        expect(rows[i].name, fixture->lookup.person.state, rows[i].state);
-        expect(rows[i].name, check_password(fixture, PERSON_DISABLED, "ann's secret"), OK);
-        expect(rows[i].name, fixture->lookup.person.state, PERSON_DISABLED);
+        assert_row_equal(rows[i].name, check_password(fixture, PERSON_ACTIVE, "ann's secret"), OK);
+        assert_row_equal(rows[i].name, fixture->lookup.person.state, rows[i].state);
+        assert_row_equal(rows[i].name, check_password(fixture, PERSON_DISABLED, "ann's secret"),
+                         OK);
+        assert_row_equal(rows[i].name, fixture->lookup.person.state, PERSON_DISABLED);
     }
 }
 
@@ -398,7 +394,7 @@ static void test_recheck__gives_each_person_their_own_state_and_groups(void **st
     scripted_ldap_put(fixture->first, GROUP("admins") MEMBER(PERSON_DN("ben")));
     ldap_map_group(fixture->node, "web", "corp", GROUP_DN("web"));
     ldap_map_group(fixture->node, "admins", "corp", GROUP_DN("admins"));
-    assert_int_equal(recheck(fixture, people, N(people)), OK);
+    assert_int_equal(recheck(fixture, people, COUNT(people)), OK);
     assert_true(people[0].is_there && !people[1].is_there && people[2].is_there);
     assert_int_equal(people[0].state, PERSON_ACTIVE);
     assert_int_equal(people[2].state, PERSON_ENDED);
@@ -739,7 +735,7 @@ static void test_failures__are_reported_by_who_has_to_act(void **state)
     };
     struct fixture *fixture = *state;
 
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         struct provider_failures *failures = provider_failures_open();
         enum report report = NOTHING;
 
@@ -747,7 +743,7 @@ static void test_failures__are_reported_by_who_has_to_act(void **state)
         strcpy(fixture->lookup.provider, "corp");
         directory_failures_report(failures, &fixture->lookup);
         provider_failures_walk(failures, read_report, &report);
-        expect(rows[i].name, report, rows[i].report);
+        assert_row_equal(rows[i].name, report, rows[i].report);
         provider_failures_close(failures);
     }
 }

@@ -10,8 +10,6 @@
 
 #include <ldap.h>
 
-#define N(list) (sizeof(list) / sizeof(list)[0])
-
 #define ANN PERSON("ann")
 #define BEN PERSON("ben")
 /* What an open account has in Active Directory, and what a person has in FreeIPA. */
@@ -85,13 +83,6 @@ static enum error find(struct fixture *fixture, const char *name)
                        &fixture->why);
 }
 
-static void expect(const char *row, int found, int expected)
-{
-    if (found != expected) {
-        fail_msg("%s: expected %d, but found %d", row, expected, found);
-    }
-}
-
 /* --- the server ------------------------------------------------------------------------------- */
 
 static void test_base__is_the_configured_one_or_the_only_one(void **state)
@@ -109,10 +100,11 @@ static void test_base__is_the_configured_one_or_the_only_one(void **state)
     };
     struct fixture *fixture = *state;
 
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         LDAP_LOAD(fixture->server, rows[i].root);
         snprintf(fixture->settings.base, DN_MAX, "%s", rows[i].configured);
-        expect(rows[i].name, recognise(fixture), rows[i].base != NULL ? OK : ERROR_INVALID);
+        assert_row_equal(rows[i].name, recognise(fixture),
+                         rows[i].base != NULL ? OK : ERROR_INVALID);
         if (rows[i].base != NULL) {
             assert_string_equal(fixture->traits.base, rows[i].base);
             assert_string_equal(fixture->traits.group_base, rows[i].base);
@@ -148,8 +140,8 @@ static void test_name__finds_exactly_one_person_within_the_settings(void **state
           PERSON("guest") "|ou=guests", "uid=outsider,dc=x|objectClass=person|uid=outsider",
           PERSON_DN("printer") "|objectClass=device|uid=printer|entryUUID=p",
           PERSON_DN("no-id") "|objectClass=person|uid=no-id");
-    for (size_t i = 0; i < N(rows); i++) {
-        expect(rows[i].typed, find(fixture, rows[i].typed), rows[i].error);
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        assert_row_equal(rows[i].typed, find(fixture, rows[i].typed), rows[i].error);
         if (rows[i].error == OK) {
             assert_string_equal(fixture->person.dn, rows[i].dn);
             assert_string_equal(fixture->person.name, rows[i].name);
@@ -179,8 +171,9 @@ static void test_name__with_a_domain_finds_only_people_of_that_domain(void **sta
     SERVE(fixture, ROOT_AD, ANN AD_OPEN, BEN AD_OPEN "|userPrincipalName=ann@corp.example",
           "cn=corp,cn=Partitions,cn=configuration,dc=x|nCName=dc=x|dnsRoot=corp.example"
           "|nETBIOSName=CORP");
-    for (size_t i = 0; i < N(rows); i++) {
-        expect(rows[i][0], find(fixture, rows[i][0]), rows[i][1] != NULL ? OK : ERROR_NOT_FOUND);
+    for (size_t i = 0; i < COUNT(rows); i++) {
+        assert_row_equal(rows[i][0], find(fixture, rows[i][0]),
+                         rows[i][1] != NULL ? OK : ERROR_NOT_FOUND);
         assert_string_equal(fixture->person.name, rows[i][1] != NULL ? rows[i][1] : "");
     }
 }
@@ -261,23 +254,24 @@ static void test_state__is_the_same_by_name_by_id_and_in_a_sample(void **state)
     struct fixture *fixture = *state;
     struct person again, sample[PEOPLE_SAMPLE];
 
-    for (size_t i = 0; i < N(states); i++) {
+    for (size_t i = 0; i < COUNT(states); i++) {
         const char *row = states[i].entry;
         struct bytes id;
         size_t n;
 
         SERVE(fixture, states[i].root, BEN AD_OPEN "|nsUniqueId=ben", row);
-        expect(row, find(fixture, "ann"), OK);
-        expect(row, fixture->person.state, states[i].state);
+        assert_row_equal(row, find(fixture, "ann"), OK);
+        assert_row_equal(row, fixture->person.state, states[i].state);
         id = bytes_of(fixture->person.id, fixture->person.id_size);
-        expect(row, people_find(fixture->link, &fixture->traits, &id, 1, &again, &fixture->why),
-               OK);
+        assert_row_equal(
+            row, people_find(fixture->link, &fixture->traits, &id, 1, &again, &fixture->why), OK);
         assert_string_equal(again.dn, PERSON_DN("ann"));
-        expect(row, again.state, states[i].state);
-        expect(row, people_sample(fixture->link, &fixture->traits, sample, &n, &fixture->why), OK);
+        assert_row_equal(row, again.state, states[i].state);
+        assert_row_equal(
+            row, people_sample(fixture->link, &fixture->traits, sample, &n, &fixture->why), OK);
         assert_int_equal(n, 2);
-        expect(row, sample[0].state, PERSON_ACTIVE);
-        expect(row, sample[1].state, states[i].state);
+        assert_row_equal(row, sample[0].state, PERSON_ACTIVE);
+        assert_row_equal(row, sample[1].state, states[i].state);
     }
 }
 
@@ -320,11 +314,11 @@ static void test_stamp__follows_the_password_and_not_wrong_attempts(void **state
     };
     struct fixture *fixture = *state;
 
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         SERVE(fixture, rows[i].root, rows[i].entry);
-        expect(rows[i].entry, find(fixture, "ann"), OK);
-        expect(rows[i].entry, strcmp(fixture->person.stamp, rows[i].stamp), 0);
-        expect(rows[i].entry, fixture->person.is_stamp_vague, rows[i].is_vague);
+        assert_row_equal(rows[i].entry, find(fixture, "ann"), OK);
+        assert_row_equal(rows[i].entry, strcmp(fixture->person.stamp, rows[i].stamp), 0);
+        assert_row_equal(rows[i].entry, fixture->person.is_stamp_vague, rows[i].is_vague);
     }
 }
 
@@ -337,23 +331,24 @@ static void test_ids__find_each_person_at_their_own_place(void **state)
                                 text_of("id-ann")};
     static const char *const names[] = {"", "ben", "odd", "ann"};
     struct fixture *fixture = *state;
-    struct person found[N(ids)];
+    struct person found[COUNT(ids)];
 
-    for (size_t i = 0; i < N(roots); i++) {
+    for (size_t i = 0; i < COUNT(roots); i++) {
         SERVE(fixture, roots[i], ANN, BEN, PERSON("cat"),
               PERSON_DN("odd") "|objectClass=person|objectClass=user|objectCategory=person|uid=odd"
                                "|sAMAccountName=odd|entryUUID=\xff)\\|objectGUID=\xff)\\");
         LDAP_FAIL(fixture->server, .n_repeats = 1);
         assert_int_equal(
-            people_find(fixture->link, &fixture->traits, ids, N(ids), found, &fixture->why), OK);
-        for (size_t k = 0; k < N(ids); k++) {
+            people_find(fixture->link, &fixture->traits, ids, COUNT(ids), found, &fixture->why),
+            OK);
+        for (size_t k = 0; k < COUNT(ids); k++) {
             assert_string_equal(found[k].name, names[k]);
             assert_int_equal(found[k].id_size > 0, names[k][0] != '\0');
         }
         /* A part of the answer would make the others look deleted. */
         LDAP_FAIL(fixture->server, .size_limit = 2);
         assert_int_equal(
-            people_find(fixture->link, &fixture->traits, ids, N(ids), found, &fixture->why),
+            people_find(fixture->link, &fixture->traits, ids, COUNT(ids), found, &fixture->why),
             ERROR_TOO_LARGE);
     }
 }
@@ -379,11 +374,12 @@ static void test_people__are_visible_if_one_besides_the_reader_is_found_again(vo
     };
     struct fixture *fixture = *state;
 
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         SERVE(fixture, rows[i].entries[0], rows[i].entries[1], rows[i].entries[2]);
-        expect(rows[i].name,
-               people_are_visible(fixture->link, &fixture->traits, rows[i].reader, &fixture->why),
-               rows[i].error);
+        assert_row_equal(
+            rows[i].name,
+            people_are_visible(fixture->link, &fixture->traits, rows[i].reader, &fixture->why),
+            rows[i].error);
     }
 }
 
@@ -517,7 +513,7 @@ static void test_groups__past_the_limits_are_left_out_and_reported(void **state)
     struct buffer entry;
 
     buffer_init(&entry, 65536);
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         mapped_groups_clear(&fixture->mapped);
         buffer_clear(&entry);
         buffer_append_string(&entry, ANN IPA);
@@ -600,10 +596,10 @@ static void test_survey__names_each_mapped_group_that_can_have_no_members(void *
 
     map(fixture, 'w', GROUP_DN("web"));
     map(fixture, 'o', GROUP_DN("odd"));
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         SERVE(fixture, rows[i].root, ANN AD_OPEN "|tokenGroups=sid-users",
               AD_GROUP("web") "|objectClass=groupOfNames", rows[i].entry);
-        expect(rows[i].entry, (int)count_warnings(fixture), !rows[i].is_good);
+        assert_row_equal(rows[i].entry, (int)count_warnings(fixture), !rows[i].is_good);
         assert_true(rows[i].is_good || strstr(fixture->survey.warnings[0].text, "cn=odd") != NULL);
     }
     fixture->traits.is_global_catalog = true;

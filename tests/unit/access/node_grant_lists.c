@@ -4,8 +4,6 @@
 #include "node/access/bindings.h"
 #include "tests/lib/access_fixture.h"
 
-#define N(list) (sizeof(list) / sizeof(list)[0])
-
 /* Grants come before deny rules, as in the lists that the API changes. */
 static struct grant_list list_of(const struct buffer *packed)
 {
@@ -56,7 +54,7 @@ static void test_grants__each_name_stands_for_its_actions(void **state)
                 {"", 0}};
 
     (void)state;
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         if (action_of_name(text_of(rows[i].name)) != rows[i].actions) {
             fail_msg("'%s'", rows[i].name);
         }
@@ -105,7 +103,7 @@ static void test_grants__one_malformed_entry_refuses_the_list(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < N(entries); i++) {
+    for (size_t i = 0; i < COUNT(entries); i++) {
         json_t *body = access_json("{'first':[%s,%s],'last':[%s,%s],'alone':%s}", entries[i], good,
                                    good, entries[i], entries[i]);
         struct grant_list list = {.n = 0};
@@ -185,7 +183,7 @@ static void test_grants__adding_joins_entries_and_lifts_the_same_deny_rule(void 
     };
 
     (void)state;
-    check_changes(rows, N(rows), grants_add);
+    check_changes(rows, COUNT(rows), grants_add);
 }
 
 static void test_grants__revoking_leaves_nothing_of_the_named_actions(void **state)
@@ -207,7 +205,7 @@ static void test_grants__revoking_leaves_nothing_of_the_named_actions(void **sta
     };
 
     (void)state;
-    check_changes(rows, N(rows), grants_take);
+    check_changes(rows, COUNT(rows), grants_take);
 }
 
 static void test_grants__a_deny_rule_goes_if_it_is_named_or_there_is_no_such_grant(void **state)
@@ -225,7 +223,7 @@ static void test_grants__a_deny_rule_goes_if_it_is_named_or_there_is_no_such_gra
     };
 
     (void)state;
-    check_changes(rows, N(rows), grants_take);
+    check_changes(rows, COUNT(rows), grants_take);
 }
 
 int main(void)

@@ -13,8 +13,6 @@
 #include "tests/lib/access_fixture.h"
 #include "tests/lib/small_server.h"
 
-#define N(list) (sizeof(list) / sizeof(list)[0])
-
 /* Tests that send nothing use this address. */
 #define NOWHERE "https://sso.invalid"
 
@@ -68,7 +66,7 @@ static void test_client__exists_only_where_people_log_in(void **state)
     };
     struct access_fixture *fixture = *state;
 
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         struct issuer_client client = {.data = NULL};
         struct reason why;
         char name[8];
@@ -176,7 +174,7 @@ static void test_client__tries_each_way_to_send_its_secret(void **state)
     struct small_server server;
 
     small_server_open(&server, &fixture->worker.loop, replies);
-    for (const struct way *way = ways; way < ways + N(ways); way++) {
+    for (const struct way *way = ways; way < ways + COUNT(ways); way++) {
         bool is_refused = strcmp(way->accepted, NEVER) == 0;
         struct issuer_client client;
         enum error error;
@@ -237,7 +235,7 @@ static void test_client__uses_only_the_document_of_its_own_issuer(void **state)
     small_server_open(&server, &fixture->worker.loop, replies);
     snprintf(url, sizeof url, "http://127.0.0.1:%u", server.port);
     put_issuer(fixture, url, "", "", "");
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         struct issuer_client client;
 
         snprintf(document, sizeof document, "{\"issuer\":\"%s%s\"}", url, rows[i].suffix);
@@ -269,7 +267,7 @@ static void test_refresh__is_asked_for_in_the_way_of_each_issuer(void **state)
     };
     struct access_fixture *fixture = *state;
 
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         struct issuer_client client;
 
         put_issuer(fixture, rows[i].url, rows[i].settings, "", "");
@@ -339,7 +337,7 @@ static void test_refresh__is_not_kept_if_it_is_of_no_use(void **state)
         json_pack("{s:o}", "refresh_token", json_sprintf("%*s", CONFIRMATION_TOKEN_SIZE, "r"))};
 
     put_issuer(fixture, NOWHERE, "", "", "");
-    for (size_t i = 0; i < N(useless); i++) {
+    for (size_t i = 0; i < COUNT(useless); i++) {
         struct buffer sealed = seal(fixture, useless[i]);
 
         if (sealed.size > 0 || unseals(fixture, &sealed)) {
@@ -461,7 +459,7 @@ static void test_claims__give_only_the_mapped_groups_that_were_sent(void **state
     map_group(fixture, "api", "corp", "dev");
     map_group(fixture, "admins", "corp", "ops");
     map_group(fixture, "guests", "second", "partners");
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         json_t *claims = access_json("{'sub':'7','preferred_username':'uma',%s}", rows[i].claims);
         struct sign_on_claims person;
 
@@ -507,7 +505,7 @@ static void test_claims__need_an_id_a_trustworthy_name_and_all_groups(void **sta
         assert_int_equal(read_claims(fixture, claims, &person),
                          size == EXTERNAL_ID_MAX ? OK : ERROR_DENIED);
     }
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         enum error error;
 
         put_issuer(fixture, NOWHERE, rows[i].settings, "", "");
@@ -534,12 +532,12 @@ static void test_claims__with_more_groups_than_an_older_cluster_stores_are_denie
     shop_open_at(&fixture->catalog, LEVEL_6);
     fixture->worker.catalog = fixture->catalog.catalog;
     put_issuer(fixture, NOWHERE, "", "", "");
-    for (size_t i = 0; i < N(mappings); i++) {
+    for (size_t i = 0; i < COUNT(mappings); i++) {
         json_array_append_new(values, json_sprintf("g%zu", i));
         mappings[i] = (struct mapping){.provider = text_of("corp"),
                                        .value = json_bytes(json_array_get(values, i))};
     }
-    ACCESS_APPLY(fixture, command_group_map, &group, mappings, N(mappings));
+    ACCESS_APPLY(fixture, command_group_map, &group, mappings, COUNT(mappings));
     assert_int_equal(read_claims(fixture, json_incref(claims), &person), ERROR_DENIED);
     json_array_remove(values, 0);
     assert_int_equal(read_claims(fixture, claims, &person), OK);

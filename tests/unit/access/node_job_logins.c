@@ -18,8 +18,6 @@
 #include "tests/lib/access_fixture.h"
 #include "tests/lib/small_server.h"
 
-#define N(list) (sizeof(list) / sizeof(list)[0])
-
 static struct {
     bool is_leader, was_asked;
     unsigned n_proposed;
@@ -197,8 +195,9 @@ static void test_token__belongs_to_the_issuer_with_its_key_and_its_audience(void
     access_put_rule(fixture, "of-b", "b", "{'sub':'job'}");
     access_put_rule(fixture, "of-c", "c", "{'sub':'job'}");
     access_put_rule(fixture, "special", "b", "{'sub':'only-b'}");
-    for (size_t i = 0; i < 2 * N(rows); i++) { /* The second round finds the keys in the cache. */
-        size_t at = i % N(rows);
+    for (size_t i = 0; i < 2 * COUNT(rows);
+         i++) { /* The second round finds the keys in the cache. */
+        size_t at = i % COUNT(rows);
         struct login_outcome outcome =
             log_in(fixture, "special", sign(rows[at].signer, rows[at].url, rows[at].claims));
 
@@ -225,7 +224,7 @@ static void test_token__gets_the_named_rule_or_the_most_exact_one_that_matches(v
     access_put_rule(fixture, "build", "ci", "{'project':'7'}");
     access_put_rule(fixture, "release", "ci", "{'project':'7','ref':'main'}");
     access_put_rule(fixture, "test", "ci", "{'project':'7'}");
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         struct login_outcome outcome;
         char claims[64];
 
@@ -310,7 +309,7 @@ static void test_id_token__is_for_the_client_and_the_nonce_of_one_issuer(void **
 
     put_fixed_issuer(fixture, "ci", "'audience':'jobs'", &signer);
     put_fixed_issuer(fixture, "corp", "'audience':'jobs','client_id':'web'", &signer);
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         const struct token_text token = sign(&signer, FIXED, rows[i].claims);
         struct issuer_check check = {.token = text_of(token.text),
                                      .issuer = text_of(rows[i].issuer),
@@ -344,7 +343,7 @@ static void test_job__belongs_to_the_person_whom_its_own_issuer_names(void **sta
     access_put_provider(fixture, "other", PROVIDER_ISSUER, "{}");
     access_put_person(fixture, "uma", "ci");
     access_put_person(fixture, "vic", "other");
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         json_t *claims = access_json("%s", rows[i].claims), *job;
         json_t *expected = access_json("%s", rows[i].job);
         struct catalog_txn txn;
@@ -532,7 +531,7 @@ static void test_keys__are_taken_only_from_good_answers_of_their_issuer(void **s
     snprintf(malformed, sizeof malformed,
              "{\"issuer\":\"%s\",\"jwks_uri\":\"http://127.0.0.1:%u/keys#a\"}", site.url,
              site.server.port);
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         site.discovery->status = rows[i].discovery_status;
         site.discovery->body = rows[i].document;
         site.keys->status = rows[i].keys_status;

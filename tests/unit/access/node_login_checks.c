@@ -21,8 +21,6 @@
 #include "store/catalog/access/mappings.h"
 #include "tests/lib/access_fixture.h"
 
-#define N(list) (sizeof(list) / sizeof(list)[0])
-
 /* Reads of the log wait here until the test answers them. */
 static struct control_read *reads[ACCESS_REFRESHES_MAX];
 static size_t n_reads;
@@ -42,7 +40,7 @@ void control_status(struct control *control, struct consensus_status *out)
 void control_read(struct worker *worker, struct control_read *request, control_read_cb cb)
 {
     (void)worker;
-    assert_true(n_reads < N(reads));
+    assert_true(n_reads < COUNT(reads));
     request->cb = cb;
     reads[n_reads++] = request;
 }
@@ -242,7 +240,7 @@ static void test_key__logs_in_only_its_owner(void **state)
     struct access_key key = access_put_key(fixture, "alice", "", HOUR_MS);
     struct login login;
 
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         start(fixture, &login, rows[i].typed, key.text);
         if (!login.is_immediate || login.error != rows[i].error || login.check.is_limited ||
             (login.error == OK && !bytes_equal_string(login.check.credentials.user, "alice"))) {
@@ -421,7 +419,7 @@ static void test_directories__that_know_the_account_are_asked_first(void **state
     access_put_person(fixture, "vic", "b");
     ACCESS_APPLY(fixture, command_external_link, text_of("vic"), text_of("c"), BYTES_NONE);
     catalog_read(fixture->catalog.catalog, &txn);
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         struct login_providers found;
         char order[PROVIDERS_MAX + 1] = "";
 
@@ -522,7 +520,7 @@ static void test_refusals__are_delayed_only_if_they_could_reveal_a_name(void **s
     assert_false(timing_mask_refusal(&login.check, ERROR_UNAUTHORIZED, checked_cb));
     credentials_release(&login.check.credentials);
     directories = use_directory(fixture);
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         prepare(fixture, &login, "ann", "password");
         login.check.begun_ms = clock_monotonic_ms() - (TIMING_MASK_MS - 20);
         login.check.is_delayed = rows[i].is_delayed;
@@ -565,7 +563,7 @@ static void test_refreshes__have_a_limit_at_any_moment(void **state)
 
     fixture->worker.control = (void *)fixture; /* Only the functions above get it. */
     for (unsigned round = 1; round <= 2; round++) {
-        for (size_t i = 0; i < N(refreshes); i++) {
+        for (size_t i = 0; i < COUNT(refreshes); i++) {
             refreshes[i].data = &n_done;
             assert_int_equal(access_refresh(&fixture->worker, &refreshes[i], refreshed_cb),
                              i < ACCESS_REFRESHES_MAX);

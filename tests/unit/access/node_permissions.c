@@ -18,8 +18,7 @@
 #include "tests/lib/access_fixture.h"
 #include "tests/lib/remote_fixture.h"
 
-#define N(list) (sizeof(list) / sizeof(list)[0])
-#define WEB     "dev/shop/web"
+#define WEB "dev/shop/web"
 
 static struct identity identity_of(const char *actor)
 {
@@ -56,7 +55,7 @@ static void test_identity__an_actor_is_one_printable_word(void **state)
     assert_int_equal(identity_of("anonymous").kind, IDENTITY_ANONYMOUS);
     assert_int_equal(identity_of("node/7").kind, IDENTITY_NODE);
     assert_int_equal(identity_of("node-7").kind, IDENTITY_USER);
-    for (size_t i = 0; i < N(refused); i++) {
+    for (size_t i = 0; i < COUNT(refused); i++) {
         if (identity_from_actor(&identity, text_of(refused[i])) != ERROR_INVALID) {
             fail_msg("'%s' is accepted", refused[i]);
         }
@@ -86,9 +85,9 @@ static const enum access classes[] = {ACCESS_PUBLIC, ACCESS_JOIN,  ACCESS_STATUS
 static void assert_classes(struct worker *worker, const struct identity *identity, const char *row,
                            const char *expected)
 {
-    char found[N(classes) + 1] = "";
+    char found[COUNT(classes) + 1] = "";
 
-    for (size_t i = 0; i < N(classes); i++) {
+    for (size_t i = 0; i < COUNT(classes); i++) {
         struct reason why;
         enum error error = access_decide(worker, identity, classes[i], text_of(WEB), &why);
 
@@ -128,7 +127,7 @@ static void test_routes__each_class_needs_its_own_permission(void **state)
     const struct identity ann = identity_of("ann");
 
     access_put_user(fixture, "root", "admin:**");
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         access_put_user(fixture, "ann", rows[i].grants);
         assert_classes(&fixture->worker, &ann, rows[i].grants, rows[i].expected);
     }
@@ -200,7 +199,7 @@ static void test_routes__a_token_allows_only_its_scope(void **state)
 
     access_put_user(fixture, "root", "admin:**");
     access_put_user(fixture, "reader", "pull:**");
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         json_t *scope = access_json("[{'type':'repository','name':'%s','actions':[%s]}]",
                                     rows[i].name, rows[i].actions);
         struct identity identity = identity_of(rows[i].user);
@@ -231,7 +230,7 @@ static void test_routes__a_key_allows_only_what_its_limits_and_its_owner_allow(v
 
     access_put_user(fixture, "root", "admin:**");
     access_put_user(fixture, "reader", "pull:**");
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         const struct access_key key =
             access_put_key(fixture, rows[i].owner, rows[i].limits, HOUR_MS);
         struct identity identity = identity_of(rows[i].owner);
@@ -326,7 +325,7 @@ static void test_patterns__need_a_grant_that_covers_them_and_no_deny_rule_within
     struct access_fixture *fixture = *state;
 
     access_put_user(fixture, "root", "admin:**");
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         struct identity uma = identity_of("uma");
         struct access_key key;
 
@@ -519,7 +518,7 @@ static void test_explanation__a_missing_image_prevents_the_actions_that_need_one
     struct access_fixture *fixture = *state;
 
     access_put_user(fixture, "root", "admin:**");
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         enum decision_step step;
         json_t *answer = explain(
             fixture, (struct question){.action = rows[i].action, .missing = "tag 1.0"}, &step);
@@ -539,7 +538,7 @@ static void test_steps__nobody_writes_to_a_closed_stage_a_remote_or_receipts(voi
 
     put_forked_pipeline(fixture, "");
     assert_int_equal(put_remote(&fixture->catalog, "hub", HUB_SETTINGS), OK);
-    for (size_t i = 0; i < N(writes); i++) {
+    for (size_t i = 0; i < COUNT(writes); i++) {
         ASSERT_ALLOWED(fixture, .action = writes[i]);
         ASSERT_STEP(fixture, STEP_STAGE, "promote eu/shop/web:TAG --to prod", .action = writes[i],
                     .repository = "prod/shop/web");
@@ -693,7 +692,7 @@ static void test_next_stage__and_the_last_one_follow_the_pipeline(void **state)
     struct catalog_txn txn;
 
     catalog_read(fixture->catalog.catalog, &txn);
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         struct bytes repository = text_of(rows[i].repository);
         struct buffer next, last;
 

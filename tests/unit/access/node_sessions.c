@@ -15,8 +15,7 @@
 #include "store/catalog/scans/scanners.h"
 #include "tests/lib/access_fixture.h"
 
-#define N(list) (sizeof(list) / sizeof(list)[0])
-#define DAY_MS  (24 * HOUR_MS)
+#define DAY_MS (24 * HOUR_MS)
 
 /* Holds any of these texts. */
 struct presented {
@@ -355,7 +354,7 @@ static void test_image_key__opens_one_image_and_its_blobs_for_a_scanner(void **s
     assert_int_equal(
         image_key_write(&txn, text_of("alice"), text_of("dev/a"), &image, ACCESS_NOW_S, &key), OK);
     assert_int_equal(token_read(&txn, NULL, buffer_view(&key), ACCESS_NOW_S, &token), OK);
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         const struct digest wanted = digest_of_text(rows[i].content);
 
         if (image_key_opens(&txn, token.access, text_of(rows[i].account),
@@ -409,7 +408,7 @@ static void test_key__of_a_robot_ends_soon_in_its_last_two_weeks(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         struct robot_key keys[2] = {{.ends_ms = 0}};
 
         keys[rows[i].n_keys - 1].ends_ms = rows[i].life_days * DAY_MS;

@@ -12,10 +12,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define N(array) (sizeof(array) / sizeof((array)[0]))
-#define ROUNDS   20000u
-#define HOUR_MS  UINT64_C(3600000)
-#define DAY_MS   (24 * HOUR_MS)
+#define ROUNDS  20000u
+#define HOUR_MS UINT64_C(3600000)
+#define DAY_MS  (24 * HOUR_MS)
 
 /* Below limit; the same in every run. */
 static uint64_t draw(uint64_t limit)
@@ -45,7 +44,7 @@ static void test_size__is_its_number_times_its_unit_or_out_of_range(void **state
     for (unsigned round = 0; round < ROUNDS; round++) {
         uint64_t number = draw(UINT64_MAX) >> draw(64), most = UINT64_MAX >> draw(14), size = 0,
                  product;
-        size_t unit = draw(N(units));
+        size_t unit = draw(COUNT(units));
         int spaces = (int)draw(3);
         bool fits = !__builtin_mul_overflow(number, units[unit].bytes, &product) && product <= most;
         enum error expected = fits ? OK : ERROR_RANGE;
@@ -67,7 +66,7 @@ static void test_size__refuses_what_could_mean_two_things(void **state)
     uint64_t size;
 
     (void)state;
-    for (size_t i = 0; i < N(bad); i++) {
+    for (size_t i = 0; i < COUNT(bad); i++) {
         assert_int_equal(byte_size_parse(bytes_of_string(bad[i]), UINT64_MAX, &size, NULL),
                          ERROR_INVALID);
     }
@@ -87,7 +86,7 @@ static void test_duration__is_the_sum_of_its_parts_and_survives_being_written(vo
         char text[DURATION_TEXT_MAX] = "";
         enum error expected;
 
-        for (size_t i = 0, used = 0; i < N(units); i++) {
+        for (size_t i = 0, used = 0; i < COUNT(units); i++) {
             uint64_t count = draw(600) >> draw(10);
 
             if (parts >> i & 1) {
@@ -134,7 +133,7 @@ static void test_duration__rules_change_only_the_limits(void **state)
     uint64_t ms;
 
     (void)state;
-    for (size_t i = 0; i < N(cases); i++) {
+    for (size_t i = 0; i < COUNT(cases); i++) {
         if (duration_parse_as(bytes_of_string(cases[i].text), cases[i].rules, &ms, NULL) !=
             cases[i].error) {
             fail_msg("\"%s\" under the rules %u", cases[i].text, cases[i].rules);
@@ -164,7 +163,7 @@ static void test_instant__is_a_time_or_so_long_ago(void **state)
 
     (void)state;
     assert_int_equal(clock_parse(bytes_of_string(same[0]), &then_ms), OK);
-    for (size_t i = 0; i < N(same); i++) {
+    for (size_t i = 0; i < COUNT(same); i++) {
         assert_int_equal(instant_parse(bytes_of_string(same[i]), then_ms + 26 * HOUR_MS, &ms, NULL),
                          OK);
         assert_int_equal(ms, then_ms);

@@ -11,8 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define N(array) (sizeof(array) / sizeof(array)[0])
-#define MIB      (UINT64_C(1) << 20)
+#define MIB (UINT64_C(1) << 20)
 
 /* The caller frees the text. */
 static char *laid_out(const char *const *cells, size_t n, size_t columns, size_t width)
@@ -50,7 +49,7 @@ static const char *const holds[] = {
 static void test_table__is_whole_in_a_pipe(void **state)
 {
     (void)state;
-    check_table(holds, N(holds), 4, 0,
+    check_table(holds, COUNT(holds), 4, 0,
                 "ID          SINCE             REASON                                    BY\n"
                 "01JFX3Q9ZK  2026-12-26 05:11  a leak in the parser of tokens,see CVE-1  ann\n");
 }
@@ -58,7 +57,7 @@ static void test_table__is_whole_in_a_pipe(void **state)
 static void test_table__wraps_the_widest_column(void **state)
 {
     (void)state;
-    check_table(holds, N(holds), 4, 52,
+    check_table(holds, COUNT(holds), 4, 52,
                 "ID          SINCE             REASON             BY\n"
                 "01JFX3Q9ZK  2026-12-26 05:11  a leak in the      ann\n"
                 "                              parser of tokens,\n"
@@ -68,7 +67,7 @@ static void test_table__wraps_the_widest_column(void **state)
 static void test_table__continues_below_if_it_must(void **state)
 {
     (void)state;
-    check_table(holds, N(holds), 4, 40,
+    check_table(holds, COUNT(holds), 4, 40,
                 "ID          SINCE\n"
                 "    REASON                           BY\n"
                 "01JFX3Q9ZK  2026-12-26 05:11\n"
@@ -82,7 +81,7 @@ static void test_table__gives_a_long_name_a_line_of_its_own(void **state)
         "TAG", "SIZE", "1.0", "3 MiB", "a-branch-with-a-long-name", "4 MiB", "1.1", "5 MiB"};
 
     (void)state;
-    check_table(cells, N(cells), 2, 30,
+    check_table(cells, COUNT(cells), 2, 30,
                 "TAG  SIZE\n"
                 "1.0  3 MiB\n"
                 "a-branch-with-a-long-name\n"
@@ -97,9 +96,9 @@ static void test_table__fits_and_keeps_every_word(void **state)
 
     (void)state;
     for (size_t width = 1; width < 90; width++) {
-        char *text = laid_out(holds, N(holds), 4, width);
+        char *text = laid_out(holds, COUNT(holds), 4, width);
 
-        for (size_t i = 0; i < N(words); i++) {
+        for (size_t i = 0; i < COUNT(words); i++) {
             assert_non_null(strstr(text, words[i]));
         }
         for (const char *line = text; *line != '\0'; line = strchr(line, '\n') + 1) {
@@ -169,7 +168,7 @@ static void test_table__shortens_long_hexadecimal_runs(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < N(cases); i++) {
+    for (size_t i = 0; i < COUNT(cases); i++) {
         char cell[128];
 
         snprintf(cell, sizeof cell, "%s", cases[i][0]);
@@ -183,7 +182,7 @@ static void test_table__counts_columns_not_bytes(void **state)
     static const char *const cells[] = {"J\u00fcrgen", "a", "\u674e\u660e", "b", "Zoe\u0308", "c"};
 
     (void)state;
-    check_table(cells, N(cells), 2, 80, "J\u00fcrgen  a\n\u674e\u660e    b\nZoe\u0308     c\n");
+    check_table(cells, COUNT(cells), 2, 80, "J\u00fcrgen  a\n\u674e\u660e    b\nZoe\u0308     c\n");
     assert_int_equal(width_cut(BYTES_LITERAL("\u674e\u660e"), 3), 3);
     assert_int_equal(width_of(BYTES_LITERAL("a\xff\xe6")), 3);
 }
@@ -200,7 +199,7 @@ static void test_age__has_one_unit(void **state)
     char text[QUANTITY_TEXT_MAX];
 
     (void)state;
-    for (size_t i = 0; i < N(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         uint64_t then_ms = (uint64_t)(now_ms + rows[i].seconds * 1000);
 
         assert_string_equal(quantity_age_at(then_ms, (uint64_t)now_ms, text), rows[i].text);

@@ -292,7 +292,7 @@ static void record_subcharts(struct catalog_fixture *fixture, const struct diges
 {
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
-    char *json = query_json(description);
+    char *json = quoted_text(description);
 
     command_subcharts_record(&command, &id, text_of("caisson"), text_of("shop"), chart,
                              text_of(json));

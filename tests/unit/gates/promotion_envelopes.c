@@ -10,8 +10,6 @@
 #include "tests/lib/quoted_json.h"
 #include "tests/lib/x509_fixture.h"
 
-#define COUNT(list) (sizeof(list) / sizeof((list)[0]))
-
 /* The SHA-256 of the fixture's subject, and of nothing. */
 #define OWN   "bafebd36189ad3688b7b3915ea55d461e0bfcfbdde11e54b0a123999fb6be50f"
 #define OTHER "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"

@@ -11,7 +11,6 @@
 #include "tests/lib/gate_query.h"
 
 #define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
-#define N_OF(list)      (sizeof(list) / sizeof(list)[0])
 #define PUSH(...)       query_push(fixture, (struct query_manifest){__VA_ARGS__})
 
 #define PIECES_MAX 4
@@ -71,7 +70,7 @@ static struct digest attach_in(struct catalog_fixture *fixture, const char *pipe
                                const struct piece *piece)
 {
     const struct digest image = PUSH("web", repository, "1.0");
-    char *details = query_json(piece->details);
+    char *details = quoted_text(piece->details);
     struct found found = found_of(piece);
     struct digest evidence;
 
@@ -201,7 +200,7 @@ static void test_failure__ends_only_with_a_newer_result_of_its_signer(void **sta
     };
 
     (void)state;
-    expect_rows(rows, N_OF(rows));
+    expect_rows(rows, COUNT(rows));
 }
 
 #define SCAN(signer, second, entries)                                                              \
@@ -230,7 +229,7 @@ static void test_report__that_is_deleted_ends_only_with_a_newer_one_of_its_signe
     };
 
     (void)state;
-    expect_rows(rows, N_OF(rows));
+    expect_rows(rows, COUNT(rows));
 }
 
 #define VERIFIED(signer, verifier, second)                                                         \
@@ -269,7 +268,7 @@ static void test_vsa__a_failure_revokes_exactly_the_summaries_of_its_verifier(vo
     };
 
     (void)state;
-    expect_rows(rows, N_OF(rows));
+    expect_rows(rows, COUNT(rows));
 }
 
 static void delete_pipeline(struct catalog_fixture *fixture, const char *name)
@@ -313,11 +312,11 @@ static void test_failure__gets_the_advice_that_fits_its_fate(void **state)
          "TESTS_FAILED",
          {{FAILED("ci", 1), DELETED, "failure"}, {FAILED("ci", 1), ATTACHED, "failure"}}},
     };
-    struct gate_outcome outcomes[N_OF(rows)];
+    struct gate_outcome outcomes[COUNT(rows)];
     struct digest evidence[PIECES_MAX];
 
     (void)state;
-    for (size_t i = 0; i < N_OF(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         outcomes[i] = decide_in_order(&rows[i], 0, evidence);
         query_expect_code(rows[i].name, outcomes[i], rows[i].code);
     }
@@ -379,7 +378,7 @@ static void test_gates__find_the_deciding_piece_among_others(void **state)
     };
 
     (void)state;
-    expect_rows(rows, N_OF(rows));
+    expect_rows(rows, COUNT(rows));
 }
 
 #define RESULT(members)  "ci", PREDICATE_TEST_RESULT, "{" members "}"
@@ -433,7 +432,7 @@ static void test_gates__read_each_detail_of_a_statement(void **state)
     };
 
     (void)state;
-    expect_rows(rows, N_OF(rows));
+    expect_rows(rows, COUNT(rows));
 }
 
 static void test_refusal__names_the_piece_that_nearly_counts(void **state)
@@ -448,7 +447,7 @@ static void test_refusal__names_the_piece_that_nearly_counts(void **state)
     struct digest evidence[PIECES_MAX];
 
     (void)state;
-    for (size_t i = 0; i < 2 * N_OF(rows); i++) {
+    for (size_t i = 0; i < 2 * COUNT(rows); i++) {
         struct gate_outcome outcome = decide_in_order(&rows[i / 2], i % 2, evidence);
 
         query_expect_code(rows[i / 2].name, outcome, rows[i / 2].code);
@@ -491,7 +490,7 @@ static void test_refusal__has_a_hint_if_one_of_sixteen_images_has_the_evidence(v
     (void)add_piece(fixture, &image, &(struct piece){SIGNATURE("ci")}, 1);
     (void)PUSH("index", .tag = "1.0", .entries = {{"other"}});
     plain_size = strlen(query_web(fixture).text);
-    for (size_t i = 0; i < N_OF(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         const char name[] = {(char)('a' + i), '\0'};
         struct gate_outcome outcome;
 
@@ -573,7 +572,7 @@ static void test_deleted_reports__pass_up_to_their_limits(void **state)
                   {FINDINGS_FACTS_MAX / EVIDENCE_SIGNATURES_MAX, EVIDENCE_SIGNATURES_MAX, 40}};
 
     (void)state;
-    for (size_t i = 0; i < N_OF(limits); i++) {
+    for (size_t i = 0; i < COUNT(limits); i++) {
         struct catalog_fixture catalog, *fixture = &catalog;
         struct digest image;
 
@@ -636,10 +635,10 @@ static void test_details__are_parsed_once_and_released_with_their_case(void **st
                                           {.details = text_of("{\"n\":1}")}};
     struct parsed_facts parsed = {.n = 0};
     const struct evidence_case one = {.parsed = &parsed};
-    json_t *details[N_OF(facts)];
+    json_t *details[COUNT(facts)];
 
     (void)state;
-    for (size_t i = 0; i < N_OF(facts); i++) {
+    for (size_t i = 0; i < COUNT(facts); i++) {
         json_t *again;
 
         details[i] = fact_details(&one, &facts[i]);
@@ -649,7 +648,7 @@ static void test_details__are_parsed_once_and_released_with_their_case(void **st
         json_decref(again);
     }
     parsed_facts_release(&parsed);
-    for (size_t i = N_OF(facts); i-- > 0;) {
+    for (size_t i = COUNT(facts); i-- > 0;) {
         assert_int_equal(details[i]->refcount, 1);
         json_decref(details[i]);
     }

@@ -9,7 +9,6 @@
 #include "tests/lib/gate_query.h"
 
 #define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
-#define N_OF(list)      (sizeof(list) / sizeof(list)[0])
 #define PUSH(...)       (void)query_push(fixture, (struct query_manifest){__VA_ARGS__})
 
 #define AMD         "linux/amd64"
@@ -130,7 +129,7 @@ static void test_gates__judge_unusual_artifacts(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < N_OF(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         struct query_manifest release = rows[i].release;
         struct catalog_fixture fixture;
 
@@ -168,7 +167,7 @@ static void test_gates__refuse_an_index_that_they_cannot_read_to_its_end(void **
     query_guard(fixture, "'type':'signature'");
     (void)query_attach(fixture, 0, &largest, (struct found){.signer = "ci"});
     (void)query_attach(fixture, 0, &too_large, (struct found){.signer = "ci"});
-    for (size_t i = 0; i < N_OF(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         query_guard(fixture, rows[i][0]);
         query_expect_code(rows[i][0], query_web(fixture), "");
         query_expect_code(rows[i][0], query_decide(fixture, (struct query){{QUERY_WEB ":2.0"}}),
@@ -222,7 +221,7 @@ static void test_base_image__may_be_any_platform_of_the_base(void **state)
     PUSH("amd", "base/debian", .layers = "a");
     PUSH("arm", "base/debian", .layers = "b");
     PUSH("debian", "base/debian", "12", .entries = {{"amd", AMD}, {"arm", ARM}});
-    for (size_t i = 0; i < N_OF(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         PUSH(rows[i][0], .tag = "1.0", .layers = rows[i][0]);
         query_expect_code(rows[i][0], query_web(fixture), rows[i][1]);
     }
@@ -282,7 +281,7 @@ static void test_size__compares_with_the_image_of_each_tag(void **state)
     PUSH("newer", .tag = "2.0", .layers = "abcdefghijk");
     query_promote(fixture, (struct query){{QUERY_WEB ":small"}});
     query_promote(fixture, (struct query){{QUERY_WEB ":large"}});
-    for (size_t i = 0; i < N_OF(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         query_expect_code(rows[i][0], query_decide(fixture, (struct query){{rows[i][0]}}),
                           rows[i][1]);
     }
@@ -317,7 +316,7 @@ static void test_applies_to__leaves_out_other_kinds_and_says_so(void **state)
 
     PUSH("web", .tag = "1.0");
     PUSH("chart", CHART, "1.0", TEAM, .config_type = ARTIFACT_CHART);
-    for (size_t i = 0; i < N_OF(image_and_chart); i++) {
+    for (size_t i = 0; i < COUNT(image_and_chart); i++) {
         struct gate_outcome beside_chart;
 
         query_guard(fixture, DENY_TEAM ",'appliesTo':['image']");
@@ -342,7 +341,7 @@ static void test_applies_to__lists_steps_only_for_its_kinds(void **state)
     PUSH("chart", CHART, "1.0", .config_type = ARTIFACT_CHART);
     query_guard(fixture, "'type':'status','contexts':[{'name':'e2e','reporter':'eve'}],"
                          "'appliesTo':['image']");
-    for (size_t i = 0; i < N_OF(image_and_chart); i++) {
+    for (size_t i = 0; i < COUNT(image_and_chart); i++) {
         json_t *steps = json_array();
         struct query_plan plan;
 
@@ -371,7 +370,7 @@ static void test_applies_to__only_a_gate_for_images_skips_parts_of_an_index(void
     PUSH("index", .tag = "1.0", .entries = {{"image", AMD}, {"chart"}});
     query_guard(fixture, rows[0][0]);
     (void)query_attach(fixture, 0, &image, (struct found){"ci", "https://spdx.dev/Document"});
-    for (size_t i = 0; i < N_OF(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         query_guard(fixture, rows[i][0]);
         query_expect_code(rows[i][0], query_web(fixture), rows[i][1]);
     }
@@ -387,7 +386,7 @@ static void test_checklist__takes_no_empty_answer(void **state)
 
     PUSH("web", .tag = "1.0");
     query_guard(fixture, "'type':'checklist','questions':[{'id':'why'}]");
-    for (size_t i = 0; i < N_OF(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         query_expect_code(rows[i][0], query_decide(fixture, (struct query){.answers = rows[i][0]}),
                           rows[i][1]);
     }
@@ -422,7 +421,7 @@ static void test_texts__change_only_with_their_level(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < N_OF(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         const struct gate_outcome before = outcome_at(GATE_TEXTS_LEVEL - 1, rows[i][0]);
         const struct gate_outcome after = outcome_at(GATE_TEXTS_LEVEL, rows[i][0]);
 

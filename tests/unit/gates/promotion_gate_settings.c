@@ -10,13 +10,12 @@
 #include <stdlib.h>
 
 #define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
-#define N_OF(list)      (sizeof(list) / sizeof(list)[0])
 
 #define PIPELINE "{'keys':{'ci':{'pem':'x'},'qa':{'pem':'y'},'registry':{'scanner':'trivy'}}}"
 
 static json_t *parse_json(const char *text)
 {
-    char *quoted = query_json(text);
+    char *quoted = quoted_text(text);
     json_t *json = json_loads(quoted, 0, NULL);
 
     free(quoted);
@@ -141,7 +140,7 @@ static void test_settings__that_cannot_work_are_refused(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < N_OF(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         struct parsed refused = expect_parse(rows[i].invalid, ERROR_INVALID);
 
         (void)expect_parse(rows[i].valid, OK);
@@ -192,7 +191,7 @@ static void test_lists__have_a_least_and_a_greatest_length(void **state)
     };
 
     (void)state;
-    for (const struct list *list = lists; list < lists + N_OF(lists); list++) {
+    for (const struct list *list = lists; list < lists + COUNT(lists); list++) {
         if (list->min > 0) {
             expect_length(list, list->min - 1, ERROR_INVALID);
         }
@@ -243,7 +242,7 @@ static void test_types__need_no_higher_level_than_the_program_announces(void **s
 
 static void put_gates(struct catalog_fixture *fixture, const char *gates)
 {
-    char *json = query_json(gates);
+    char *json = quoted_text(gates);
 
     assert_int_equal(evidence_guard(fixture, KEYS, json), OK);
     free(json);
@@ -267,7 +266,7 @@ static void test_stage__has_what_any_gate_or_part_has(void **state)
     struct catalog_fixture *fixture = *state;
 
     (void)query_push(fixture, (struct query_manifest){"web", .tag = "1.0"});
-    for (size_t i = 0; i < N_OF(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         const struct stage *stage;
         struct query_plan plan;
 
@@ -303,7 +302,7 @@ static void test_withdrawal__meets_only_gates_that_are_not_about_content(void **
     struct catalog_fixture *fixture = *state;
 
     (void)query_push(fixture, (struct query_manifest){"web", .tag = "1.0"});
-    for (size_t i = 0; i < N_OF(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         struct query_plan plan;
 
         put_gates(fixture, rows[i].gate);
@@ -329,7 +328,7 @@ static void test_any__lacks_people_only_if_each_part_does(void **state)
     };
     struct catalog_fixture *fixture = *state;
 
-    for (size_t i = 0; i < N_OF(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         struct catalog_txn txn;
         json_t *shortfalls;
 

@@ -5,8 +5,6 @@
 #include "tests/lib/evidence_fixture.h"
 #include "tests/lib/quoted_json.h"
 
-#define COUNT(list) (sizeof(list) / sizeof((list)[0]))
-
 /* The SHA-256 of the text "image". */
 #define IMAGE "6105d6cc76af400325e94d588ce511be5bfdbb73b437dc51eca43917d7a43e3d"
 #define STATEMENT(hex, type, predicate)                                                            \

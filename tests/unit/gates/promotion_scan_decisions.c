@@ -16,7 +16,6 @@
 #include "tests/lib/site_fixture.h"
 
 #define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
-#define N_OF(list)      (sizeof(list) / sizeof(list)[0])
 #define PUSH(...)       query_push(fixture, (struct query_manifest){__VA_ARGS__})
 
 #define VULNS        "https://in-toto.io/attestation/vulns/v0.2"
@@ -139,7 +138,7 @@ static void test_vex__excuses_only_what_a_statement_is_about(void **state)
     struct catalog_fixture *fixture = *state;
 
     query_guard(fixture, WITH_VEX);
-    for (size_t i = 0; i < N_OF(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         const struct digest image = PUSH(rows[i].name, .tag = "1.0");
 
         report(fixture, "scan", &image, rows[i].report);
@@ -176,7 +175,7 @@ static void test_vex__about_an_index_excuses_only_the_right_image(void **state)
     char name[128];
 
     query_guard(fixture, WITH_VEX);
-    for (size_t i = 0; i < N_OF(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         const struct digest image = PUSH(rows[i].name);
         struct digest index;
 
@@ -246,7 +245,7 @@ static void test_settings__ignore_and_deny_an_advisory_or_its_cves(void **state)
 
     query_guard(fixture, NO_HIGH);
     report(fixture, "scan", &image, ADVISORY);
-    for (size_t i = 0; i < N_OF(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         query_guard(fixture, rows[i][0]);
         query_expect_code(rows[i][0], query_web(fixture), rows[i][1]);
     }
@@ -459,7 +458,7 @@ static bool matches(const json_t *json, json_t *pattern)
 
 static void expect_entries(struct catalog_fixture *fixture, struct query query, const char *text)
 {
-    char *quoted = query_json(text);
+    char *quoted = quoted_text(text);
     json_t *pattern = json_loads(quoted, 0, NULL), *entries;
     struct query_plan plan;
 
@@ -529,8 +528,8 @@ static void test_entries__say_whose_reports_decided_about_an_index(void **state)
 static void test_entries__are_of_scan_gates_and_name_what_those_leave_out(void **state)
 {
     struct catalog_fixture *fixture = *state;
-    char *gates = query_json("{'id':'signed','type':'signature'},"
-                             "{'id':'scan'," NO_HIGH ",'appliesTo':['image']}");
+    char *gates = quoted_text("{'id':'signed','type':'signature'},"
+                              "{'id':'scan'," NO_HIGH ",'appliesTo':['image']}");
 
     assert_int_equal(evidence_guard(fixture, KEYS, gates), OK);
     free(gates);
@@ -556,7 +555,7 @@ static struct pipeline *parse_pipeline(const char *members)
              "{'name':'prod','repos':'prod/shop/*','write':'promotion-only','from':'dev',"
              "'gates':[{'id':'g'," NO_HIGH "%s}]}]}",
              members);
-    document = query_json(text);
+    document = quoted_text(text);
     assert_int_equal(pipeline_parse(text_of(document), text_of("shop"), &pipeline, &why), OK);
     free(document);
     return pipeline;
@@ -578,7 +577,7 @@ static void test_pipeline__refuses_old_workers_only_in_an_enforced_gate(void **s
     };
 
     (void)state;
-    for (size_t i = 0; i < N_OF(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         struct pipeline *pipeline = parse_pipeline(rows[i].members);
 
         if (scan_settings_refuse_old_workers(pipeline, text_of(rows[i].scanner)) !=

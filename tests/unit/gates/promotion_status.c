@@ -10,7 +10,6 @@
 #include "tests/lib/registry_scan_fixture.h"
 
 #define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
-#define COUNT(array)    (sizeof(array) / sizeof(array)[0])
 
 #define API "dev/shop/api"
 #define WEB "dev/shop/web"

@@ -5,7 +5,6 @@
 #include "tests/lib/gate_query.h"
 
 #define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
-#define N_OF(list)      (sizeof(list) / sizeof(list)[0])
 #define PUSH(...)       query_push(fixture, (struct query_manifest){__VA_ARGS__})
 #define DAY_MS          (24 * HOUR_MS)
 
@@ -141,7 +140,7 @@ static void test_age__is_right_from_the_youngest_minimum_to_the_oldest_maximum(v
     end_ms = fixture->time_ms + DAY_MS;
     (void)PUSH("web", "dev/shop/web", "1.0");
     ready_ms = fixture->time_ms + HOUR_MS;
-    for (size_t i = 0; i < N_OF(orders); i++) {
+    for (size_t i = 0; i < COUNT(orders); i++) {
         const char *row = orders[i].images[0];
 
         fixture->time_ms = ready_ms - HOUR_MS;
@@ -225,7 +224,7 @@ static void test_window__follows_both_periods_of_a_list_through_a_week(void **st
     };
 
     (void)state;
-    for (size_t i = 0; i < 2 * N_OF(rows); i++) {
+    for (size_t i = 0; i < 2 * COUNT(rows); i++) {
         const struct window_row *row = &rows[i / 2];
         struct catalog_fixture catalog, *fixture = &catalog;
         bool is_reversed = i % 2 == 1;

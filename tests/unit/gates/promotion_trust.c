@@ -7,8 +7,6 @@
 
 #include <openssl/param_build.h>
 
-#define COUNT(list) (sizeof(list) / sizeof((list)[0]))
-
 #define KEY(more) "{'keys': {'a': {'pem': 'x'}, 'b': {'pem': 'x', " more "}}}"
 #define IDENTITY(more)                                                                             \
     "{'roots': {'r': {'pem': 'x'}}, 'identities': {'a': {'root': 'r', " more "}}}"

@@ -113,7 +113,7 @@ static void test_push__keeps_what_a_gate_could_read_as_evidence(void **state)
     for (unsigned level = LEVEL_8; level <= LEVEL_9; level++) {
         begin(level);
         create_pipeline();
-        for (size_t i = 0; i < N_ROWS(rows); i++) {
+        for (size_t i = 0; i < COUNT(rows); i++) {
             struct content_shape shape = rows[i].shape;
 
             shape.subject = rows[i].suffix == NULL ? "image" : NULL;
@@ -143,7 +143,7 @@ static void test_push__keeps_evidence_up_to_the_size_that_gates_read(void **stat
     (void)state;
     begin(LEVEL_9);
     create_pipeline();
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         struct manifest_put put = fixture_put_of(APP, rows[i].name);
         const struct digest layer = nested_digest((unsigned)i);
 
@@ -170,7 +170,7 @@ static void test_deleted_evidence__stays_with_all_layers_as_long_as_its_subject(
     } rows[] = {{"a referrer"}, {"by a tag", true}, {"the tag goes first", true, true}};
 
     (void)state;
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         const struct content_shape shape = {"evidence",
                                             {CONFIG, LAYER("first"), LAYER("last")},
                                             .subject = rows[i].has_tag ? NULL : "image"};
@@ -212,7 +212,7 @@ static void test_replaced_evidence__goes_only_if_its_successor_repeats_all_layer
                                                  {CONFIG, LAYER("first"), LAYER("last")}};
 
     (void)state;
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         begin(LEVEL_9);
         create_pipeline();
         (void)content_push(&fixture, APP, &earlier, attachment_tag(".att"));

@@ -10,8 +10,6 @@
 #define A "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
 #define B "bbbbbbbbbbbbbbbbbbbbbbbbbbbbbbbb"
 
-#define COUNT(array) (sizeof(array) / sizeof(array)[0])
-
 /* A case in short. Ids are the letters 'a' and 'b', and '-' is none.
  *   volume   '-' empty, id: a node, 'd' damaged, 'c' in a recovery, 's' in a restore; a new node
  *            of cluster b: 'F' founded, 'R' in the place of a

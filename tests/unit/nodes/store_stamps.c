@@ -7,14 +7,13 @@
 
 #include <stdlib.h>
 
-#define COUNT(array) (sizeof(array) / sizeof(array)[0])
-#define SEEDS        60u
-#define EPISODES     12u
-#define STAMPS_MAX   (EPISODES * 8u)
-#define MINUTE_MS    60000ll
-#define DAY_MS       (1440 * MINUTE_MS)
-#define START_MS     1800000000000ll
-#define SLACK_MS     1000
+#define SEEDS      60u
+#define EPISODES   12u
+#define STAMPS_MAX (EPISODES * 8u)
+#define MINUTE_MS  60000ll
+#define DAY_MS     (1440 * MINUTE_MS)
+#define START_MS   1800000000000ll
+#define SLACK_MS   1000
 
 struct world {
     struct catalog_fixture fixture;

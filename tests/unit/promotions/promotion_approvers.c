@@ -17,7 +17,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define COUNT(array)  (sizeof(array) / sizeof(array)[0])
 #define GATE(members) "\"id\":\"review\",\"type\":\"approvals\"," members
 #define RULE(users)   "{\"users\":[" users "]}"
 #define RELEASE       "\"group:release\""

@@ -14,11 +14,10 @@
 
 #include <string.h>
 
-#define COUNT(array) (sizeof(array) / sizeof(array)[0])
-#define YEAR_MS      ((int64_t)HOUR_MS * 24 * 365)
-#define LIFE_MS      (10 * HOUR_MS)
-#define OLD_KEY      BYTES_LITERAL("0123456789abcdef0123456789abcdef")
-#define NEW_KEY      BYTES_LITERAL("1123456789abcdef0123456789abcdef")
+#define YEAR_MS ((int64_t)HOUR_MS * 24 * 365)
+#define LIFE_MS (10 * HOUR_MS)
+#define OLD_KEY BYTES_LITERAL("0123456789abcdef0123456789abcdef")
+#define NEW_KEY BYTES_LITERAL("1123456789abcdef0123456789abcdef")
 
 struct world {
     struct catalog_fixture fixture;

@@ -16,8 +16,7 @@
  *   <N, <<N          roll back to revision N; the same, and delete the newer tags
  *   -IMAGE           withdraw the image */
 
-#define COUNT(array) (sizeof(array) / sizeof(array)[0])
-#define OVERRIDE     ",\"override\":{\"users\":[\"alice\",\"bob\"],\"min\":2}"
+#define OVERRIDE ",\"override\":{\"users\":[\"alice\",\"bob\"],\"min\":2}"
 
 static struct release_result take_step(struct catalog_fixture *fixture, char *step, bool is_last)
 {

@@ -11,7 +11,6 @@
 #include "tests/lib/release_fixture.h"
 
 #define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
-#define COUNT(array)    (sizeof(array) / sizeof(array)[0])
 
 #define PROD(settings)                                                                             \
     "{\"stages\":[{\"name\":\"dev\",\"repos\":\"dev/shop/*\",\"write\":\"open\"},"                 \

@@ -8,8 +8,7 @@
 #include "tests/lib/release_fixture.h"
 #include "tests/lib/virtual_fixture.h"
 
-#define COUNT(list) (sizeof(list) / sizeof((list)[0]))
-#define ITEMS_MAX   4
+#define ITEMS_MAX 4
 
 /* Plans sort their items by repository, so "api" is the first and "web" the last. */
 static const char *const services[] = {"api", "web"};

@@ -13,9 +13,8 @@
 
 #include <string.h>
 
-#define COUNT(array) (sizeof(array) / sizeof(array)[0])
-#define KEEP(n)      ",\"tags\":{\"keepRevisions\":" #n "}"
-#define STABLE       ",\"tags\":{\"channels\":[\"stable\"]}"
+#define KEEP(n) ",\"tags\":{\"keepRevisions\":" #n "}"
+#define STABLE  ",\"tags\":{\"channels\":[\"stable\"]}"
 
 /* --- tags and lists --------------------------------------------------------------------------- */
 

@@ -12,8 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define COUNT(array) (sizeof(array) / sizeof(array)[0])
-
 /* --- names and tags --------------------------------------------------------------------------- */
 
 static void say_name(struct story_view *view, const struct story *story, const char *given,

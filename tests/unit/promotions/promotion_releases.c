@@ -13,8 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define COUNT(array) (sizeof(array) / sizeof(array)[0])
-#define SOAK         ",\"gates\":[{\"id\":\"soak\",\"type\":\"soak\",\"min\":\"1h\"}]"
+#define SOAK ",\"gates\":[{\"id\":\"soak\",\"type\":\"soak\",\"min\":\"1h\"}]"
 
 /* The steps and the answers are explained in release_story.h. */
 static const struct history {

@@ -14,10 +14,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define COUNT(array) (sizeof(array) / sizeof(array)[0])
-#define SEEDS        20u
-#define STEPS        70u
-#define IMAGES_MAX   STEPS
+#define SEEDS      20u
+#define STEPS      70u
+#define IMAGES_MAX STEPS
 #define CHECK_THAT(world, condition)                                                               \
     do {                                                                                           \
         if (!(condition)) {                                                                        \

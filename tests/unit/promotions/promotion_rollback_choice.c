@@ -8,8 +8,7 @@
 
 #include <string.h>
 
-#define COUNT(array) (sizeof(array) / sizeof(array)[0])
-#define AUTOMATIC    ",\"auto\":\"newest\""
+#define AUTOMATIC ",\"auto\":\"newest\""
 
 /* By default, a user who sees everything asks to undo the last change of web in the stage test. */
 struct ask {

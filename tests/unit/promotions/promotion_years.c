@@ -21,7 +21,6 @@
 #include "tests/lib/prune_fixture.h"
 #include "tests/lib/release_fixture.h"
 
-#define COUNT(array) (sizeof(array) / sizeof(array)[0])
 #define YEAR_MS      (365 * DAY_MS)
 #define KEPT_MS      (10 * DAY_MS) /* By the rule for dev, and by the limit for untagged images. */
 #define UNDO_KEPT_MS (3 * DAY_MS)

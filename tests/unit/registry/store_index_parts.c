@@ -42,13 +42,13 @@ static void test_references__keep_their_own_fields_at_any_position(void **state)
     };
 
     (void)state;
-    for (size_t first = 0; first < N_ROWS(all); first++) {
+    for (size_t first = 0; first < COUNT(all); first++) {
         struct buffer packed = fixture_command();
         struct manifest_record manifest = {.size = 0};
         const struct reference *expected = &all[first];
         struct reference read;
 
-        references_pack(&packed, expected, N_ROWS(all) - first);
+        references_pack(&packed, expected, COUNT(all) - first);
         manifest.references = buffer_view(&packed);
         assert_int_equal(references_check(manifest.references), OK);
         REFERENCE_FOR_EACH (read, &manifest) {
@@ -61,7 +61,7 @@ static void test_references__keep_their_own_fields_at_any_position(void **state)
             assert_int_equal(read.is_runnable, expected->is_runnable);
             expected++;
         }
-        assert_ptr_equal(expected, all + N_ROWS(all));
+        assert_ptr_equal(expected, all + COUNT(all));
         buffer_release(&packed);
     }
 }
@@ -85,7 +85,7 @@ static void test_references__must_be_well_formed_and_within_the_limit(void **sta
     };
 
     (void)state;
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         const struct digest digest = rows[i].has_digest ? digest_of_text("a") : (struct digest){0};
         struct buffer packed = fixture_command();
 
@@ -164,7 +164,7 @@ static void test_kind__follows_what_tools_do_with_the_manifest(void **state)
     (void)state;
     for (unsigned level = LEVEL_7; level <= LEVEL_8; level++) {
         content_fixture_init(&fixture, level);
-        for (size_t i = 0; i < N_ROWS(kind_cases); i++) {
+        for (size_t i = 0; i < COUNT(kind_cases); i++) {
             const struct kind_case *row = &kind_cases[i];
             const struct digest digest = content_push(&fixture, APP, &row->shape, NULL);
 
@@ -197,7 +197,7 @@ static struct digest push_letter(char letter, const char *tag)
     size_t i = 0;
 
     while (shapes[i].content[0] != letter) {
-        assert_true(++i < N_ROWS(shapes));
+        assert_true(++i < COUNT(shapes));
     }
     return content_push(&fixture, APP, &shapes[i], tag);
 }
@@ -231,7 +231,7 @@ static void test_tag__names_a_part_only_with_a_sign_from_the_same_push(void **st
     };
 
     (void)state;
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         const struct bytes app = text_of(APP), tag = text_of("v1");
         const char *steps = rows[i].steps;
 
@@ -254,7 +254,7 @@ static void describe_history(char out[16])
         if (end_ms != 0 && end_ms != interval.from_ms) {
             *out++ = '-';
         }
-        for (size_t i = 0; i < N_ROWS(shapes); i++) {
+        for (size_t i = 0; i < COUNT(shapes); i++) {
             const struct digest digest = digest_of_text(shapes[i].content);
 
             if (digest_equal(&digest, &interval.digest)) {
@@ -277,7 +277,7 @@ static void test_index__takes_only_its_own_parts_out_of_the_history(void **state
     };
 
     (void)state;
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         char history[16];
 
         play(rows[i].steps);
@@ -344,7 +344,7 @@ static void test_index__only_attests_if_nothing_else_can_run_under_it(void **sta
     image = push_letter('a', NULL);
     (void)push_letter('r', NULL);
     (void)push_letter('s', NULL);
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         const struct digest index = content_push(&fixture, APP, &rows[i].index, NULL);
 
         EXPECT(rows[i].index.content, READ(only_attests(&index, &image)), rows[i].only_attests);
@@ -400,7 +400,7 @@ static void test_platforms__are_found_whatever_other_types_the_index_has(void **
     static const char *const types[] = {"a/sorts-first", "z/sorts-last"};
 
     (void)state;
-    for (size_t i = 0; i < N_ROWS(types); i++) {
+    for (size_t i = 0; i < COUNT(types); i++) {
         struct platforms platforms;
         struct digest index;
 

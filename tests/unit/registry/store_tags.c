@@ -110,7 +110,7 @@ static void test_commit__has_7_to_64_hexadecimal_digits(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         EXPECT(rows[i].commit, commit_is_valid(text_of(rows[i].commit)), rows[i].is_valid);
     }
 }
@@ -159,7 +159,7 @@ static void test_history__is_forgotten_in_steps_and_only_under_the_prefix(void *
 
     (void)state;
     content_fixture_init(&fixture, LEVEL_10);
-    for (size_t i = 0; i < N_ROWS(repositories); i++) {
+    for (size_t i = 0; i < COUNT(repositories); i++) {
         const struct digest image = fixture_image(&fixture, repositories[i], "image", "v1");
 
         assert_int_equal(fixture_delete_manifest(&fixture, repositories[i], &image), OK);
@@ -182,7 +182,7 @@ static void test_events__report_tags_except_those_of_attachments_and_caches(void
     (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     MUST(command_cache_put, ADMIN, text_of("cache/*"), 1000000);
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         const uint64_t last = READ(event_log_last(&txn));
         struct event_record event;
         uint64_t n_set = 0, n_deleted = 0;

@@ -14,7 +14,7 @@
 #include "store/catalog/bucket/objects.h"
 #include "store/catalog/content/bucket_record.h"
 #include "tests/lib/remote_fixture.h"
-#include "tests/lib/scripted_node.h"
+#include "tests/lib/scripted_log.h"
 
 #include <string.h>
 
@@ -59,25 +59,6 @@ static void make_file(struct bytes content, enum file file)
     if (file == DAMAGED_FILE) {
         scripted_damage_file(content, content.size - 1);
     }
-}
-
-/* --- in place of the log ---------------------------------------------------------------------- */
-
-static struct consensus_status log_status;
-
-void control_status(struct control *control, struct consensus_status *out)
-{
-    (void)control;
-    *out = log_status;
-    out->id = scripted.self.id;
-}
-
-void control_propose(struct worker *worker, struct control_propose *request, control_propose_cb cb)
-{
-    (void)worker;
-    (void)request;
-    (void)cb;
-    fail_msg("nothing here proposes a command");
 }
 
 /* --- holders ---------------------------------------------------------------------------------- */
@@ -734,15 +715,15 @@ static void test_last_copy__only_a_holder_that_has_found_its_files_rules_it_out(
 
     (void)state;
     scripted_open("---");
-    log_status.n_members = 2;
-    log_status.members[0] =
+    scripted_log.status.n_members = 2;
+    scripted_log.status.members[0] =
         (struct member_status){.member.id = 1, .connected = true, .has_report = true};
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         scripted_record(CONTENT, 0, cases[i].holders);
-        log_status.members[1] = (struct member_status){.member.id = cases[i].member,
-                                                       .connected = cases[i].is_connected,
-                                                       .has_report = cases[i].has_report,
-                                                       .troubles = cases[i].troubles};
+        scripted_log.status.members[1] = (struct member_status){.member.id = cases[i].member,
+                                                                .connected = cases[i].is_connected,
+                                                                .has_report = cases[i].has_report,
+                                                                .troubles = cases[i].troubles};
         if (may_be_last_copy(&scripted.worker, &digest) != cases[i].may_be_last) {
             fail_msg("%s", cases[i].name);
         }

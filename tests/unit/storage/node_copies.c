@@ -11,7 +11,7 @@
 #include "store/blobs/upload.h"
 #include "store/catalog/departure.h"
 #include "store/catalog/placement.h"
-#include "tests/lib/scripted_node.h"
+#include "tests/lib/scripted_log.h"
 #include "tests/lib/site_fixture.h"
 
 #include <inttypes.h>
@@ -218,22 +218,6 @@ static void run_push(const struct push *push)
     for (size_t row = 0; row < sizeof(pushes) / sizeof(pushes)[0]; row++) {                        \
         run_push(&(pushes)[row]);                                                                  \
     }
-
-/* --- in place of the log ---------------------------------------------------------------------- */
-
-void control_status(struct control *control, struct consensus_status *out)
-{
-    (void)control;
-    *out = (struct consensus_status){.id = scripted.self.id};
-}
-
-void control_propose(struct worker *worker, struct control_propose *request, control_propose_cb cb)
-{
-    (void)worker;
-    (void)request;
-    (void)cb;
-    fail_msg("nothing here proposes a command");
-}
 
 /* --- which answers count ---------------------------------------------------------------------- */
 

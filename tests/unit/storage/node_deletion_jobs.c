@@ -269,7 +269,7 @@ static void test_collector__waits_for_the_lead_a_quorum_and_the_end_of_a_backup(
     open_node();
     push_unused_blobs(1);
     open_idle_collector();
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         uint64_t index;
 
         set_leader(!rows[i].is_follower);
@@ -362,7 +362,7 @@ static void test_collector__only_a_recent_release_frees_images_right_after_a_sta
     };
 
     (void)state;
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         open_node();
         push_untagged_images(1);
         run_for(6 * GRACE_MS);
@@ -527,7 +527,7 @@ static void test_retention__needs_the_lead_the_time_and_after_a_restore_a_reques
     };
 
     (void)state;
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         open_node();
         push_tags(WEB, 2, 0);
         push_tags("other/web", 1, MINUTE_MS);

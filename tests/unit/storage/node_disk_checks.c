@@ -107,11 +107,11 @@ static void open_node(const char *blobs)
 /* Takes the findings of the blob store, as letters like those of open_node(), with '-' for none. */
 static const char *take_findings(void)
 {
-    static char letters[N_ROWS(texts) + 1];
+    static char letters[COUNT(texts) + 1];
     struct blob_finding found[BLOB_FINDINGS_MAX];
     size_t n = blob_store_findings(scripted.content.blobs, found);
 
-    for (size_t i = 0; i < N_ROWS(texts); i++) {
+    for (size_t i = 0; i < COUNT(texts); i++) {
         const struct digest digest = scripted_digest(blob(i));
 
         letters[i] = '-';
@@ -177,7 +177,7 @@ static void test_watch__needs_a_current_catalog_unless_the_site_may_be_stale(voi
     };
 
     (void)state;
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         open_watch("g");
         scripted_log.status.has_quorum = !rows[i].lacks_quorum;
         around.may_serve_stale = rows[i].may_serve_stale;
@@ -285,7 +285,7 @@ static void test_scrub__finds_each_bad_copy_that_the_log_lists_here(void **state
     };
 
     (void)state;
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         open_node(rows[i].blobs);
         open_scrub(0);
         run_pass();
@@ -342,7 +342,7 @@ static void test_scrub__begins_by_itself_after_the_interval_if_it_has_a_rate(voi
 
     (void)state;
     open_node("g");
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         const struct scrub_state saved = {.pass.started_ms = clock_wall_ms() -
                                                              (uint64_t)rows[i].age_hours * HOUR_MS};
 

@@ -142,7 +142,7 @@ void repair_note_holder(struct repair *repair, uint64_t member, const struct dig
     (void)repair;
     assert_int_equal(member, SELF);
     assert_in_range(as_of_ms, 1, fixture.time_ms);
-    assert_true(node.n_noted < N_ROWS(node.noted));
+    assert_true(node.n_noted < COUNT(node.noted));
     node.noted[node.n_noted++] = *digest;
 }
 
@@ -347,7 +347,7 @@ static void test_drops__remove_the_files_of_a_long_list_and_no_other(void **stat
     (void)state;
     write_file(&live);
     record(&live, BOTH);
-    for (size_t i = 0; i < N_ROWS(dropped); i++) {
+    for (size_t i = 0; i < COUNT(dropped); i++) {
         for (unsigned k = 0; k < 50; k++) { /* This node never had files of these. */
             char text[32];
 
@@ -421,10 +421,10 @@ static void test_walk__drops_unknown_files_and_reports_only_good_unlisted_copies
         {"an unlisted copy of lost content", true, NOBODY, .stays = true, .is_noted = true},
         {"more unknown content", .is_known = false},
     };
-    struct blob blobs[N_ROWS(rows)];
+    struct blob blobs[COUNT(rows)];
 
     (void)state;
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         blobs[i] = blob_in(0x01);
         write_file(&blobs[i]);
         if (rows[i].is_known) {
@@ -438,7 +438,7 @@ static void test_walk__drops_unknown_files_and_reports_only_good_unlisted_copies
     run_for(INTERVAL_MS);
     assert_int_equal(deleted().unknown + node.n_noted, 0);
     run_for(INTERVAL_MS);
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         EXPECT(rows[i].name, has_file(&blobs[i]), rows[i].stays);
         EXPECT(rows[i].name, was_noted(&blobs[i]), rows[i].is_noted);
     }
@@ -451,7 +451,7 @@ static void test_walk__looks_for_lost_content_out_of_turn(void **state)
     struct blob blobs[4];
 
     (void)state;
-    for (size_t i = 0; i < N_ROWS(blobs); i++) {
+    for (size_t i = 0; i < COUNT(blobs); i++) {
         blobs[i] = blob_in((uint8_t)(0xf0 + i));
         record(&blobs[i], NOBODY);
     }
@@ -459,7 +459,7 @@ static void test_walk__looks_for_lost_content_out_of_turn(void **state)
     damage_file(&blobs[0]);
     write_file(&blobs[1]);
     write_file(&blobs[3]);
-    node.repair.lost = N_ROWS(blobs);
+    node.repair.lost = COUNT(blobs);
     run_for(INTERVAL_MS);
     assert_int_equal(node.n_noted, 2);
     assert_true(was_noted(&blobs[1]) && was_noted(&blobs[3]));
@@ -468,10 +468,10 @@ static void test_walk__looks_for_lost_content_out_of_turn(void **state)
 static void test_walk__reports_lost_content_in_batches(void **state)
 {
     static struct small_blob files[REPAIR_BATCH_MAX + 1];
-    static struct blob blobs[N_ROWS(files)];
+    static struct blob blobs[COUNT(files)];
 
     (void)state;
-    for (size_t i = 0; i < N_ROWS(blobs); i++) {
+    for (size_t i = 0; i < COUNT(blobs); i++) {
         snprintf(blobs[i].text, sizeof blobs[i].text, "lost %zu", i);
         blobs[i].digest = digest_of_text(blobs[i].text);
         files[i] =
@@ -479,8 +479,8 @@ static void test_walk__reports_lost_content_in_batches(void **state)
         record(&blobs[i], NOBODY);
     }
     (void)copy_time_begin(&node.worker);
-    assert_int_equal(blob_save_many(node.content.blobs, files, N_ROWS(files), NULL), OK);
-    node.repair.lost = N_ROWS(blobs);
+    assert_int_equal(blob_save_many(node.content.blobs, files, COUNT(files), NULL), OK);
+    node.repair.lost = COUNT(blobs);
     run_for(INTERVAL_MS);
     assert_int_equal(node.n_noted, REPAIR_BATCH_MAX);
 }
@@ -533,7 +533,7 @@ static void test_quarantine__a_full_disk_keeps_only_the_last_trace_of_content(vo
     };
 
     (void)state;
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         const size_t n_before = test_directory_count(node.directory.path, "quarantine");
         const struct blob blob = blob_in(0xff);
 

@@ -7,7 +7,7 @@
 #include "base/durable.h"
 #include "store/blobs/place.h"
 #include "store/catalog/content/unfiled.h"
-#include "tests/lib/scripted_node.h"
+#include "tests/lib/scripted_log.h"
 #include "tests/lib/site_fixture.h"
 
 #include <errno.h>
@@ -15,86 +15,26 @@
 
 #define TICK_MS 100u
 
-/* --- in place of the log ---------------------------------------------------------------------- */
-
-static struct control_read *waiting_read;
-static struct control_propose *waiting_proposal;
-
-void control_status(struct control *control, struct consensus_status *out)
-{
-    (void)control;
-    *out = (struct consensus_status){.id = scripted.self.id};
-}
-
-void control_read(struct worker *worker, struct control_read *request, control_read_cb cb)
-{
-    (void)worker;
-    assert_null(waiting_read);
-    request->cb = cb;
-    waiting_read = request;
-}
-
-void control_propose(struct worker *worker, struct control_propose *request, control_propose_cb cb)
-{
-    assert_null(waiting_proposal);
-    request->worker = worker;
-    request->begun_ms = uv_now(&worker->loop);
-    request->cb = cb;
-    waiting_proposal = request;
-}
-
-static void answer_read(enum error error)
-{
-    struct control_read *request = waiting_read;
-
-    assert_non_null(request);
-    waiting_read = NULL;
-    request->cb(request, error);
-    scripted_settle();
-}
-
-/* With OK, the proposal is applied. */
-static void answer_proposal(enum error error)
-{
-    struct control_propose *request = waiting_proposal;
-
-    assert_non_null(request);
-    waiting_proposal = NULL;
-    if (error == OK) {
-        (void)fixture_apply(&scripted.fixture, &request->bytes); /* The callback gets the result. */
-    } else {
-        buffer_release(&request->bytes);
-    }
-    request->cb(request, error, &scripted.fixture.result);
-    scripted_settle();
-}
-
 /* --- the files of small content --------------------------------------------------------------- */
 
 static struct flusher *flusher;
 static bool is_closed;
 
-static void closed_cb(void *data)
-{
-    (void)data;
-    is_closed = true;
-}
-
 static void open_flusher(const char *members)
 {
-    scripted_open(members);
+    scripted_log_open(members);
     is_closed = false;
     flusher = flusher_open(&scripted.worker);
 }
 
 static void close_flusher(void)
 {
-    flusher_close(flusher, closed_cb, NULL);
-    if (waiting_read != NULL) {
-        answer_read(OK);
+    flusher_close(flusher, scripted_closed_cb, &is_closed);
+    if (scripted_log.read != NULL) {
+        scripted_log_answer_read(OK);
     }
     scripted_settle();
-    assert_true(is_closed && waiting_proposal == NULL);
+    assert_true(is_closed && scripted_log.n_proposals == 0);
     scripted_close();
 }
 
@@ -110,7 +50,7 @@ static void push(struct bytes content, const char *order)
 static void begin_round(void)
 {
     scripted_pass(TICK_MS);
-    answer_read(OK);
+    scripted_log_answer_read(OK);
 }
 
 /* The log lists this node exactly if it has the file. */
@@ -125,9 +65,9 @@ static bool is_filed(struct bytes content)
 static void expect_next_round_after(uint64_t ms)
 {
     scripted_pass(ms - 1);
-    assert_null(waiting_read);
+    assert_null(scripted_log.read);
     scripted_pass(1);
-    assert_non_null(waiting_read);
+    assert_non_null(scripted_log.read);
 }
 
 static void test_flusher__files_what_belongs_here(void **state)
@@ -135,12 +75,12 @@ static void test_flusher__files_what_belongs_here(void **state)
     (void)state;
     open_flusher("----");
     scripted_pass(TICK_MS);
-    assert_null(waiting_read);
+    assert_null(scripted_log.read);
     push(text_of("first"), "1");
     push(text_of("the third of three"), "231");
     push(text_of("for the others"), "2341");
     begin_round();
-    answer_proposal(OK);
+    scripted_log_apply();
     assert_true(is_filed(text_of("first")));
     assert_true(is_filed(text_of("the third of three")));
     assert_false(is_filed(text_of("for the others")));
@@ -175,7 +115,7 @@ static void test_flusher__reports_no_file_that_it_could_not_write(void **state)
         push(text_of(contents[1]), "1");
         block_directory(text_of(contents[bad]));
         begin_round();
-        answer_proposal(OK);
+        scripted_log_apply();
         assert_false(is_filed(text_of(contents[bad])));
         assert_true(is_filed(text_of(contents[1 - bad])));
         assert_true(scripted.n_unwritten == 1 && digest_equal(&scripted.unwritten, &digest));
@@ -189,11 +129,11 @@ static void test_flusher__writes_nothing_on_a_full_disk_or_from_a_stale_catalog(
     open_flusher("---");
     push(text_of("small"), "1");
     scripted_pass(TICK_MS);
-    answer_read(ERROR_UNAVAILABLE);
+    scripted_log_answer_read(ERROR_UNAVAILABLE);
     assert_false(is_filed(text_of("small")));
     scripted_fill_disk();
     begin_round();
-    assert_true(waiting_proposal == NULL && scripted.n_unwritten == 0);
+    assert_true(scripted_log.n_proposals == 0 && scripted.n_unwritten == 0);
     assert_false(is_filed(text_of("small")));
     close_flusher();
 }
@@ -209,12 +149,12 @@ static void test_flusher__reminds_the_log_if_a_third_member_is_late(void **state
     site_hold(&scripted.fixture, 1, &digest, true);
     site_hold(&scripted.fixture, 2, &digest, true);
     begin_round();
-    assert_null(waiting_proposal);
+    assert_int_equal(scripted_log.n_proposals, 0);
     scripted.fixture.time_ms += UNFILED_WAIT_MS;
     begin_round();
     assert_false(scripted_has_good_file(text_of("small"))); /* A holder writes nothing again. */
     push(text_of("pushed meanwhile"), "1");
-    answer_proposal(OK);
+    scripted_log_apply();
     expect_next_round_after(500);
     close_flusher();
 }
@@ -225,10 +165,10 @@ static void test_flusher__repeats_a_lost_report_and_pauses_after_a_refused_one(v
     open_flusher("---");
     push(text_of("small"), "1");
     begin_round();
-    answer_proposal(ERROR_UNAVAILABLE);
+    scripted_log_time_out(false);
     scripted_pass(TICK_MS);
     assert_int_equal(site_remove_member(&scripted.fixture, 1), OK);
-    answer_proposal(OK);
+    scripted_log_apply();
     expect_next_round_after(1000);
     close_flusher();
 }
@@ -244,13 +184,13 @@ static void test_flusher__a_round_has_eight_mebibytes_and_the_next_follows_at_on
         push(scripted_content(UNFILED_SIZE_MAX - i, NULL), "1");
     }
     begin_round();
-    answer_proposal(OK);
+    scripted_log_apply();
     for (size_t i = 0; i < n; i++) {
         n_filed += is_filed(scripted_content(UNFILED_SIZE_MAX - i, NULL));
     }
     assert_int_equal(n_filed, n - 1);
     scripted_pass(TICK_MS);
-    assert_non_null(waiting_read);
+    assert_non_null(scripted_log.read);
     close_flusher();
 }
 
@@ -261,9 +201,9 @@ static void test_flusher__proposes_nothing_while_the_node_stops(void **state)
     push(text_of("small"), "1");
     scripted_pass(TICK_MS);
     scripted.self.is_draining = true;
-    answer_read(OK);
+    scripted_log_answer_read(OK);
     scripted_pass(TICK_MS);
-    assert_true(waiting_proposal == NULL && waiting_read == NULL);
+    assert_true(scripted_log.n_proposals == 0 && scripted_log.read == NULL);
     close_flusher();
 }
 
@@ -275,11 +215,11 @@ static void test_flusher__a_close_waits_for_one_report_and_begins_no_other(void 
         push(scripted_content(2 + i, NULL), "1");
     }
     begin_round();
-    flusher_close(flusher, closed_cb, NULL);
+    flusher_close(flusher, scripted_closed_cb, &is_closed);
     scripted_settle();
     assert_false(is_closed);
-    answer_proposal(OK);
-    assert_true(is_closed && waiting_proposal == NULL);
+    scripted_log_apply();
+    assert_true(is_closed && scripted_log.n_proposals == 0);
     scripted_close();
 }
 

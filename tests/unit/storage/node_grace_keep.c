@@ -185,7 +185,7 @@ static void test_manifest__needs_a_renewal_unless_something_lasting_keeps_it(voi
     };
 
     (void)state;
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         open_catalog(rows[i].level);
         rows[i].prepare();
         EXPECT(rows[i].name, needs_renewal(), rows[i].needs_renewal);

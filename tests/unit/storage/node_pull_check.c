@@ -132,8 +132,8 @@ static void clear_plan(void)
                                         .pipeline = text_of("none"),
                                         .plan_hash = digest_of_text("plan"),
                                         .items = plan.items,
-                                        .n_items = N_ROWS(plan.items)};
-    for (size_t i = 0; i < N_ROWS(plan.items); i++) {
+                                        .n_items = COUNT(plan.items)};
+    for (size_t i = 0; i < COUNT(plan.items); i++) {
         plan.items[i].target = text_of(SCRIPTED_REPOSITORY);
         plan.items[i].closure.entries = plan.entries[i];
     }
@@ -324,7 +324,7 @@ static void test_start__checks_every_promotion_that_a_commit_could_complete(void
 
     (void)state;
     open_node();
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         use_catalog_of_shop(rows[i].level);
         plan.evaluation.result = rows[i].result;
         plan.evaluation.is_unconfirmed = rows[i].is_unconfirmed;
@@ -401,7 +401,7 @@ static void test_object__replaces_a_file_only_if_a_sync_finds_it_in_the_target(v
     (void)state;
     open_node();
     add_layer_with_object();
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         plan.promotion.kind = text_of(promotion_kind_name(rows[i].kind));
         plan.items[0].target = text_of(rows[i].target);
         run_check(BAD_COPY);
@@ -420,7 +420,7 @@ static void test_object__that_is_being_fetched_gives_a_note_but_never_a_commit(v
     layer = add_layer_with_object();
     site_hold(fixture, 2, &layer, false);
     plan.evaluation = (struct evaluation){.result = EVALUATION_WAITING, .awaits_bucket = true};
-    for (size_t i = 0; i < N_ROWS(answers); i++) {
+    for (size_t i = 0; i < COUNT(answers); i++) {
         bucket_question = NULL;
         start_check();
         scripted_settle();

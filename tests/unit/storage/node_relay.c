@@ -9,7 +9,7 @@
 #include "node/content/uploads.h"
 #include "store/blobs/upload.h"
 #include "store/catalog/departure.h"
-#include "tests/lib/scripted_node.h"
+#include "tests/lib/scripted_log.h"
 
 #include <string.h>
 
@@ -20,7 +20,6 @@ static struct session *session;
 static struct relay *relay;
 static struct bytes content; /* The client sends a beginning of it. */
 static bool is_done;
-static struct consensus_status log_status;
 
 static void ignore_cb(void *data)
 {
@@ -48,7 +47,7 @@ static void open_upload(size_t size)
 {
     scripted_open("---");
     content = scripted_content(size, NULL);
-    log_status.n_members = 0;
+    scripted_log.status.n_members = 0;
     open_session("123");
     relay_choose(&scripted.worker, session, true);
 }
@@ -131,23 +130,6 @@ static uint64_t rate_of(uint64_t member)
     return slow_members_rate(&scripted.content.slow, member, clock_monotonic_ms());
 }
 
-/* --- in place of the log ---------------------------------------------------------------------- */
-
-void control_status(struct control *control, struct consensus_status *out)
-{
-    (void)control;
-    *out = log_status;
-    out->id = scripted.self.id;
-}
-
-void control_propose(struct worker *worker, struct control_propose *request, control_propose_cb cb)
-{
-    (void)worker;
-    (void)request;
-    (void)cb;
-    fail_msg("nothing here proposes a command");
-}
-
 /* --- choosing targets ------------------------------------------------------------------------- */
 
 struct choice {
@@ -166,8 +148,9 @@ static void check_choice(const struct choice *row)
 {
     scripted_open(row->members);
     scripted.down = row->down;
-    log_status.n_members = 1;
-    log_status.members[0] = (struct member_status){.member.id = row->leaving, .is_leaving = true};
+    scripted_log.status.n_members = 1;
+    scripted_log.status.members[0] =
+        (struct member_status){.member.id = row->leaving, .is_leaving = true};
     if (row->setting.copies > 0) {
         scripted_set_replication(row->setting);
     }

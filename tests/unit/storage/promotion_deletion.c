@@ -473,8 +473,6 @@ static const struct protector {
     {"a restore", KEEP_REASON_RESTORED, restore, "RELUA", "SC", ""},
 };
 
-#define COUNT(array) (sizeof(array) / sizeof *(array))
-
 /* Returns false if the deleter or its decision is wrong. */
 static bool try_case(const struct way *way, const struct protector *protector, unsigned level)
 {

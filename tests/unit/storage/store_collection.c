@@ -540,7 +540,7 @@ static void test_commands__keep_their_limits(void **state)
 
     (void)state;
     fixture_init(&fixture);
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         EXPECT(rows[i].name, RUN(command_collection_put, ADMIN, &rows[i].setting), rows[i].error);
     }
     MUST(command_collect, ADMIN, UINT64_MAX, COLLECT_MAX);

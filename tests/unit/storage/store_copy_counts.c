@@ -103,7 +103,7 @@ static void test_copy__may_go_only_for_copies_that_are_recorded_and_were_read(vo
 {
     (void)state;
     begin(5);
-    for (size_t i = 0; i < N_ROWS(exit_cases); i++) {
+    for (size_t i = 0; i < COUNT(exit_cases); i++) {
         const struct exit_case *row = &exit_cases[i];
         struct blob_record blob = {.slot = SITE_SLOT,
                                    .has_object = (row->recorded & OBJECT) != 0,
@@ -200,7 +200,7 @@ static void test_claim__records_no_former_member_wherever_it_is_listed(void **st
     (void)state;
     begin(4);
     assert_int_equal(site_remove_member(&fixture, 4), OK);
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         layer = digest_of_text(rows[i].name);
         EXPECT(rows[i].name, site_push(&fixture, rows[i].name, rows[i].holders, 3), OK);
         EXPECT(rows[i].name, record().n_holders, 2);
@@ -256,7 +256,7 @@ static void test_proof__stays_with_the_member_that_gave_it(void **state)
 
     (void)state;
     begin(5);
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         layer = digest_of_text(rows[i].name);
         assert_int_equal(site_push(&fixture, rows[i].name, IDS(2, 3, 4)), OK);
         content_run(&fixture, note_proof, &rows[i].prover);
@@ -300,7 +300,7 @@ static void test_count__tells_missing_copies_from_misplaced_ones(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         struct replication_count count;
         uint64_t holders[HOLDERS_MAX];
 
@@ -430,7 +430,7 @@ static void test_site__lacks_what_exists_only_elsewhere(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         const char *name = rows[i].content.name;
 
         begin_with_two_sites();
@@ -573,7 +573,7 @@ static void test_damage__stops_the_node_before_it_counts_or_serves_a_wrong_copy(
     begin(3);
     push_unfiled();
     site_hold(&fixture, 1, &layer, true);
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         EXPECT(rows[i].name, stops(rows[i].read_catalog), false);
         flip_first(rows[i].table);
         EXPECT(rows[i].name, stops(rows[i].read_catalog), true);

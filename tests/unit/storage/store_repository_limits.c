@@ -69,7 +69,7 @@ static void test_repository__enters_a_stage_when_its_pipeline_or_stage_changes(v
     (void)state;
     content_fixture_init(&fixture, LEVEL_7);
     (void)fixture_image(&fixture, "dev/app", "image", "v1");
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         content_set_rules(&fixture, rows[i].pipeline, rows[i].rules);
         EXPECT(rows[i].name,
                READ(catalog_in_stage_since(&txn, text_of("dev/app"), 0)) == fixture.time_ms,
@@ -242,7 +242,7 @@ static void test_quota__checks_all_its_limits_after_a_passing_excess_at_old_leve
         content_fixture_init(&fixture, level);
         assert_int_equal(fixture_blob(&fixture, "dev/app", "0123456789"), OK);
         assert_int_equal(push_with_layer("v1"), OK);
-        for (size_t i = 0; i < N_ROWS(rows); i++) {
+        for (size_t i = 0; i < COUNT(rows); i++) {
             assert_int_equal(set_quota("dev/*", rows[i].max_bytes, rows[i].max_tags), OK);
             EXPECT(rows[i].name, content_try(&fixture, add_and_take_usage, &rows[i].is_of_tags),
                    level < QUOTA_NAMED_LEVEL ? rows[i].at_old_level : OK);
@@ -359,7 +359,7 @@ static void test_rename__crosses_no_border_of_a_cache_or_a_protected_stage(void 
     (void)fixture_image(&fixture, "prod/app", "image", "v1");
     MUST(command_cache_put, ADMIN, text_of("cache/*"), CACHE_SIZE);
     content_set_rules(&fixture, "shop", RULES({"prod/*", "prod", WRITE_PROMOTION_ONLY}));
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         char row[64];
 
         snprintf(row, sizeof row, "%s to %s", rows[i].from, rows[i].to);

@@ -45,7 +45,7 @@ static void test_lifetime__is_for_ever_or_between_a_second_and_ten_years(void **
 
     (void)state;
     content_fixture_init(&fixture, LEVEL_10);
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         EXPECT(rows[i].name, RUN(command_untagged_lifetime_put, ADMIN, BYTES_NONE, rows[i].kept_ms),
                rows[i].error);
     }
@@ -100,7 +100,7 @@ static void test_pull__of_a_platform_counts_for_its_index_unless_others_keep_it(
     };
 
     (void)state;
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         struct digest platform, index;
 
         content_fixture_init(&fixture, LEVEL_10);
@@ -146,7 +146,7 @@ static void test_leases__of_users_have_no_reserved_holder_and_are_listed_in_page
     (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     lease.digest = fixture_image(&fixture, APP, "image", NULL);
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         lease.holder = text_of(rows[i].holder);
         EXPECT(rows[i].holder, RUN(command_lease_put, ADMIN, &lease), rows[i].error);
     }
@@ -272,7 +272,7 @@ static void test_restore__is_audited_and_restarts_the_lifetime_from_their_levels
     };
 
     (void)state;
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         struct digest image;
 
         content_fixture_init(&fixture, rows[i].level);
@@ -341,17 +341,17 @@ static void rename_two_records(const struct command_context *context, const void
 static void test_deleted_manifests__follow_a_rename_in_steps(void **state)
 {
     static const char *const names[] = {"a", "b", "c"};
-    struct digest images[N_ROWS(names)];
+    struct digest images[COUNT(names)];
 
     (void)state;
     content_fixture_init(&fixture, LEVEL_10);
-    for (size_t i = 0; i < N_ROWS(names); i++) {
+    for (size_t i = 0; i < COUNT(names); i++) {
         images[i] = fixture_image(&fixture, APP, names[i], NULL);
         assert_int_equal(fixture_delete_manifest(&fixture, APP, &images[i]), OK);
     }
     content_run(&fixture, rename_two_records, &(bool){false});
     content_run(&fixture, rename_two_records, &(bool){true});
-    for (size_t i = 0; i < N_ROWS(names); i++) {
+    for (size_t i = 0; i < COUNT(names); i++) {
         EXPECT(names[i], undelete(&fixture, "new/app", "", &images[i]), OK);
     }
     fixture_end(&fixture);

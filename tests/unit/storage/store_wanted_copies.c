@@ -69,7 +69,7 @@ static void test_copies__do_not_fall_while_some_users_are_unchecked(void **state
     static const unsigned levels[] = {LEVEL_4, LEVEL_10};
 
     (void)state;
-    for (size_t i = 0; i < N_ROWS(levels); i++) {
+    for (size_t i = 0; i < COUNT(levels); i++) {
         const char *row = levels[i] == LEVEL_4 ? "level 4" : "level 10";
 
         content_fixture_init(&fixture, levels[i]);
@@ -109,7 +109,7 @@ static void test_one_user__comes_and_goes_without_a_walk_over_all_others(void **
     };
 
     (void)state;
-    for (size_t i = 0; i < N_ROWS(rows); i++) {
+    for (size_t i = 0; i < COUNT(rows); i++) {
         unsigned work = 0;
 
         content_fixture_init(&fixture, LEVEL_10);
@@ -271,7 +271,7 @@ static void test_store__is_one_of_three(void **state)
     (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     create_bucket();
-    for (size_t i = 0; i < N_ROWS(names); i++) {
+    for (size_t i = 0; i < COUNT(names); i++) {
         EXPECT(names[i], content_store_parse(text_of(names[i]), &store), true);
         EXPECT(names[i], store, i);
         EXPECT(names[i], set_copies("", 3, store), OK);
