@@ -98,9 +98,11 @@ END_TO_END = ("tests/nemesis", "tests/released", "tests/cluster")
 # A new user waits for a plain `scripts/test`, so it leaves these files to the part `variations`. They go through many
 # cases or details of a feature whose main use other files test, or they check the project's own scripts and texts.
 UNIT_VARIATIONS = """
-    base_stream cli_drill_check node_blob_faults node_decision node_remote_blobs promotion_closure promotion_hostile
-    promotion_releases_random promotion_years raft_power raft_surviving_state store_blob_scan store_record_size
-    store_renames store_repository_properties store_snapshot store_virtuals""".split()
+    base_stream cli_drill_check node_blob_faults node_confirmation node_decision node_directory_lookups
+    node_file_checks node_login_checks node_relay node_remote_blobs node_repair promotion_closure
+    promotion_evidence_choice promotion_gate_decisions promotion_hostile promotion_releases_random promotion_years
+    raft_power raft_surviving_state store_blob_scan store_record_size store_renames store_repository_properties
+    store_snapshot store_virtuals""".split()
 VARIATIONS = named("""
     test_account_names test_advice test_answers test_backup_repair test_bad_input test_cli_access test_cli_cluster
     test_cli_failover test_cli_files test_cli_images test_cli_lists test_cli_login test_cli_old_spellings
