@@ -28,7 +28,7 @@ struct installed {
  * user may not change it; ERROR_INVALID. */
 enum error installed_open(struct installed *node, const char *path, struct reason *why) MUST_USE;
 
-/* Calls data_state_read() as the node's user. The state borrows from node. */
+/* Calls data_state_read() as the node's user. *out borrows from node. */
 void installed_data_state(const struct installed *node, struct data_state *out);
 /* Counts the content of the member's catalog (see catalog_peek()), whether the node runs or not.
  * ERROR_UNAVAILABLE also if the catalog is empty although the registry is not new. */

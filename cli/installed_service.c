@@ -75,7 +75,7 @@ static enum error ask_ready(const char *server, struct reason *why)
     return error;
 }
 
-/* The state would try the lock, and could make a start fail. */
+/* data_state_read() would try the lock, and could make a start fail. */
 static enum error check_not_excluded(const struct config *config, struct reason *why)
 {
     struct data_state data_state = {.directory = config->data_dir};

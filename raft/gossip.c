@@ -294,7 +294,7 @@ static bool are_same(const uint64_t *a, size_t n_a, const uint64_t *b, size_t n_
     return n_a == n_b && memcmp(a, b, n_a * sizeof *a) == 0;
 }
 
-/* The health about the cluster rests on these, so a change is told at once. */
+/* The cluster's health rests on these, so a change is told at once. */
 static bool links_have_changed(struct consensus *consensus)
 {
     struct gossip_links before = consensus->gossip.told, *now = &consensus->gossip.told;

@@ -89,7 +89,7 @@ static const json_t *answering_member(const json_t *cluster)
     return NULL;
 }
 
-/* This uses no problem of the health, because nodes of earlier versions report none for it. */
+/* This does not use the list of problems, because earlier versions report none for it. */
 bool cluster_is_joining(const json_t *cluster)
 {
     return json_member_string(json_object_get(cluster, "node"), "id") != NULL &&

@@ -43,7 +43,7 @@ struct prepare_facts {
     bool has_backup;
 
     enum volume_state volume;
-    /* The state on the volume. */
+    /* What the volume holds. */
     enum data_kind data;
     const char *finding;
     const char *volume_cluster;

@@ -569,7 +569,7 @@ static enum error check_has_member(const struct data_state *data_state, struct r
                     data_state->finding.text);
     }
     if (data_state->kind == DATA_UNKNOWN && data_state->error == ERROR_FOREIGN) {
-        /* The state's advice is for new nodes. */
+        /* data_state_advise() is for new nodes. */
         return fail(why, ERROR_FOREIGN,
                     "%s has no node.json: it is not the data directory of a node",
                     data_state->directory);

@@ -20,7 +20,7 @@ static void begin_round(struct holder_read *read, uint64_t failed)
     bool is_avoided[HOLDERS_MAX];
 
     peers_near_first(read->peers, record->holders, record->n_holders);
-    /* The health may change at any moment, so ask only once for each holder. */
+    /* The answer may change at any moment, so ask only once for each holder. */
     for (size_t i = 0; i < record->n_holders; i++) {
         is_avoided[i] = peers_avoids(read->peers, record->holders[i]);
     }

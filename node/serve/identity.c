@@ -223,7 +223,7 @@ static void settle_addresses(const struct config *config, struct cluster_files *
     }
 }
 
-/* Corrects the state on a member whose files are open. */
+/* Corrects the data state of a member whose files are open. */
 static void ask_network(const struct config *config, const struct cluster_files *files,
                         struct data_state *data_state)
 {

@@ -10,7 +10,7 @@ struct config;
 struct data_state;
 struct node_identity;
 
-/* Determines the identity for `caisson serve`, by the state on its data directory
+/* Determines the identity for `caisson serve`, by the state of its data directory
  * (node/cluster/data_state.h). A usable member is opened. In an empty directory, the node joins
  * with the configuration's token and peers, or starts a cluster of one if that is allowed. If the
  * member is damaged or reverted, or was replaced by a start without its volume
@@ -21,7 +21,7 @@ struct node_identity;
 enum error cluster_start(const struct config *config, struct cluster_files *files,
                          struct reason *why) MUST_USE;
 
-/* Gives up the member that the state is about, and joins again as a new one with the same
+/* Gives up the member that data_state describes, and joins again as a new one with the same
  * configuration. The caller has released the old member's lock; files is as after cluster_start().
  * If the node may not join, or could not, it returns data_state_fail(). */
 enum error cluster_start_again(const struct config *config, struct cluster_files *files,

@@ -9,7 +9,7 @@
 
 /* The cluster's problems, and whether any one node or zone may go. It rests on what each member
  * reports about itself (raft/health.h, node/api/cluster/health_reporter.h), so nodes that get the
- * same reports give the same health. A missing or old report is a problem, too. */
+ * same reports find the same problems. A missing or old report is a problem, too. */
 
 struct cluster_view;
 
@@ -99,7 +99,7 @@ void cluster_health_judge(const struct cluster_view *view, struct cluster_health
 /* "yes", "no" or "unknown". */
 const char *health_answer_name(enum health_answer answer);
 /* The first link between this member and another running, healthy one that is broken or untried;
- * NULL: none. Borrowed from the health. */
+ * NULL: none. Borrowed from *health. */
 const struct problem *cluster_health_link_problem(const struct cluster_health *health,
                                                   uint64_t member);
 

@@ -3,7 +3,7 @@
 
 #include "node/api/cluster/cluster_view.h"
 
-/* What the parts of the health know about each member. */
+/* What the parts of the health check know about each member. */
 
 /* A member of the catalog, joined with what the log knows of it. It borrows from the view. */
 struct node_facts {
@@ -21,7 +21,7 @@ struct node_facts {
 };
 
 /* Writes the facts of the members of one site, and returns their number. No other part of the
- * health decides which members count. */
+ * health check decides which members count. */
 size_t cluster_health_gather(const struct cluster_view *view, bool is_standby,
                              struct node_facts out[CONSENSUS_MEMBERS_MAX]);
 

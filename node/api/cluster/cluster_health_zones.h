@@ -3,8 +3,9 @@
 
 #include "node/api/cluster/cluster_health.h"
 
-/* The part of the health that says whether any one zone may be lost. It adds no problem and does
- * not change the answer for a node, because a layout that cannot lose a zone may be a choice. */
+/* The part of the health check that says whether any one zone may be lost. It adds no problem and
+ * does not change the answer for a node, because a layout that cannot lose a zone may be a choice.
+ */
 
 struct node_facts;
 

@@ -46,7 +46,7 @@
 #define RETRY_MOST_MS    1000u
 
 /* The probes of one member, which try its ports in turn. It is reached if both ports for members
- * answer. The probes rest while the log has no link to it, which the health knows. */
+ * answer. The probes rest while the log has no link to it, which the health check knows. */
 struct contact {
     uint64_t member; /* 0: unused. */
     struct health_reporter *reporter;
@@ -114,7 +114,7 @@ static void probe_done(struct contact *contact, const char *error)
 static void ping_done(struct peer_request *ping, enum error error, const struct reason *why)
 {
     struct contact *contact = container_of(ping, struct contact, ping);
-    const char *name_end = strstr(why->text, ": "); /* The health names the member itself. */
+    const char *name_end = strstr(why->text, ": "); /* The problem names the member. */
     const char *cause = name_end != NULL ? name_end + 2 : why->text;
     const char *refusal = peer_status(ping) != 204 ? "it refuses this node's requests" : NULL;
 

@@ -1,7 +1,7 @@
 #ifndef NODE_API_CLUSTER_HEALTH_REPORTER_H
 #define NODE_API_CLUSTER_HEALTH_REPORTER_H
 
-/* Makes this node's report for the health (node/api/cluster/cluster_health.h): which members it
+/* Makes this node's health report (node/api/cluster/cluster_health.h): which members it
  * reaches on new connections, and its own troubles (node/core/control/troubles.h).
  *
  * One per node: a job of the first worker. If that worker's loop is blocked, the report grows old,

@@ -75,7 +75,7 @@ struct readiness {
     struct repair_backlog backlog;
     uint64_t reach_since_ms; /* When it first asked the members; 0: not yet. */
     uint64_t alone_since_ms; /* Since when no other member is safe; 0: one is. */
-    uint64_t links_since_ms; /* When it first asked the health about its links; 0: not yet. */
+    uint64_t links_since_ms; /* When it first checked its links; 0: not yet. */
     uint64_t search_ms;      /* When it next looks for another cluster. */
     bool is_searching;       /* The roll call is that search. */
     bool is_past_links;

@@ -9,7 +9,7 @@
  *   started --it and the members reach each other--> READY --it votes and has its content--> SAFE
  *
  * /readyz waits for the first, /readyz?safe=true for both: a program that stops the next node as
- * soon as this one is safe endangers no content. Before it is safe, the health
+ * soon as this one is safe endangers no content. Before it is safe, the health check
  * (node/api/cluster/cluster_health.h) must also find its links to all healthy members working.
  * Neither stage waits for what cannot be had, and other problems of the cluster do not count:
  * Kubernetes sends no clients to a node that is not safe.

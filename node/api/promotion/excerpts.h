@@ -7,7 +7,7 @@
 #include <stdbool.h>
 
 /* For routes that only evaluate promotions: have the excerpts of scan results made that the gates
- * lack (promotion/gates/scan_judge.h), so that the answer is a result and not "wait". Excerpts
+ * lack (promotion/gates/scan_judge.h), so that the answer is final and not "wait". Excerpts
  * change no result, so even a read or a dry run may store them. Both functions are for a change
  * step, which is then called again; they look only once. */
 

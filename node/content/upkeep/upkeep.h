@@ -41,8 +41,7 @@ struct upkeep {
     struct event_sender *sender;  /* Calls webhooks: node/events/sender.h. */
     struct scan_queue *scans;     /* What is scanned next: node/scans/queue.h. */
     struct readiness *readiness;  /* For /readyz: node/api/cluster/readiness.h. */
-    struct health_reporter
-        *health_reporter;        /* Reports for the health: node/api/cluster/health_reporter.h. */
+    struct health_reporter *health_reporter; /* See node/api/cluster/health_reporter.h. */
     struct stage_survey *survey; /* Gauges of stages: node/api/lists/stage_state_metrics.h. */
     /* Its stage_metrics(), since /metrics is in a folder below that one. */
     void (*survey_metrics)(struct worker *worker, struct buffer *out);

@@ -4,8 +4,9 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 
-/* A result is a check or a signed result, whether it is a pass or a failure. Its scope says where
- * it was given, and so for which pipelines it counts (docs/decisions/0080-verdicts.md). */
+/* Here, a result is a check or a signed test result, whether it is a pass or a failure. Its scope
+ * says where it was given, and so for which pipelines it counts (docs/decisions/0080-verdicts.md).
+ */
 
 struct catalog_txn;
 struct unpacker;

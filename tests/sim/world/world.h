@@ -62,7 +62,7 @@ struct world_result {
     uint64_t trace, steps, operations, faults, entries, virtual_us;
 };
 
-/* Run a seed from its beginning to its state. directory: for the catalogs. */
+/* Run a seed from its beginning to its result. directory: for the catalogs. */
 void world_run(uint64_t seed, enum bug bug, const char *directory, struct world_result *result);
 
 /* Run until it holds (NULL: nothing does); false after so long. */
