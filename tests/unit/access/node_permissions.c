@@ -648,6 +648,12 @@ static void test_steps__an_image_in_use_cannot_be_deleted(void **state)
     ASSERT_STEP(fixture, STEP_IMMUTABILITY, "", .action = ACTION_DELETE, .image = "platform");
     ASSERT_ALLOWED(fixture, .action = ACTION_DELETE, .image = "running", .tag = "2.0");
     ASSERT_ALLOWED(fixture, .action = ACTION_PULL, .image = "running");
+
+    /* This lease sorts after that of the open promotion, which does not count. */
+    lease.holder = text_of("staging");
+    lease.digest = digest_of_text("requested");
+    ACCESS_APPLY(fixture, command_lease_put, &lease);
+    ASSERT_STEP(fixture, STEP_IMMUTABILITY, "", .action = ACTION_DELETE, .image = "requested");
 }
 
 static void put_quota(struct access_fixture *fixture, const char *glob, uint64_t bytes,

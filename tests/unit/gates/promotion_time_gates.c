@@ -12,8 +12,9 @@
 
 static const struct query web_from_test = {{"test/shop/web:1.0"}};
 
-/* Images soak for an hour in both test and qa before they enter prod. */
-static void put_two_sources(struct catalog_fixture *fixture)
+/* Images soak for an hour in test, qa and perf before they enter prod. A stage stores its first
+ * source apart from the others, so two of those take three sources. */
+static void put_three_sources(struct catalog_fixture *fixture)
 {
     assert_int_equal(
         query_pipeline(
@@ -21,8 +22,9 @@ static void put_two_sources(struct catalog_fixture *fixture)
             "{'stages':[{'name':'dev','repos':'dev/shop/*','write':'open'},"
             "{'name':'test','repos':'test/shop/*','write':'promotion-only','from':'dev'},"
             "{'name':'qa','repos':'qa/shop/*','write':'promotion-only','from':'dev'},"
+            "{'name':'perf','repos':'perf/shop/*','write':'promotion-only','from':'dev'},"
             "{'name':'prod','repos':'prod/shop/*','write':'promotion-only',"
-            "'from':['test','qa'],'gates':[{'id':'g','type':'soak','min':'1h'}],"
+            "'from':['test','qa','perf'],'gates':[{'id':'g','type':'soak','min':'1h'}],"
             "'rollback':{'gates':['g']}}]}"),
         OK);
 }
@@ -32,20 +34,20 @@ static void enter(struct catalog_fixture *fixture, const char *stage, const char
     query_promote(fixture, (struct query){{image}, .to = stage});
 }
 
-/* One of two images enters one of two sources late. */
+/* One of two images enters one of the sources late. */
 static void expect_soak_from_arrival(const char *late_stage, const char *late_service)
 {
-    static const char *const stages[] = {"test", "qa"}, *const services[] = {"api", "web"};
+    static const char *const stages[] = {"test", "qa", "perf"}, *const services[] = {"api", "web"};
     const struct query both = {{"test/shop/api:1.0", "test/shop/web:1.0"}};
     struct catalog_fixture catalog, *fixture = &catalog;
     char image[64], late[64];
     struct gate_outcome outcome;
 
     shop_open(fixture);
-    put_two_sources(fixture);
+    put_three_sources(fixture);
     (void)PUSH("api", "dev/shop/api", "1.0");
     (void)PUSH("web", "dev/shop/web", "1.0");
-    for (size_t i = 0; i < 4; i++) {
+    for (size_t i = 0; i < 2 * COUNT(stages); i++) {
         snprintf(image, sizeof image, "dev/shop/%s:1.0", services[i % 2]);
         if (strcmp(stages[i / 2], late_stage) != 0 || strcmp(services[i % 2], late_service) != 0) {
             enter(fixture, stages[i / 2], image);
@@ -54,7 +56,7 @@ static void expect_soak_from_arrival(const char *late_stage, const char *late_se
     fixture->time_ms += 2 * HOUR_MS;
     snprintf(image, sizeof image, "dev/shop/%s:1.0", late_service);
     snprintf(late, sizeof late, "%s in %s", late_service, late_stage);
-    if (strcmp(late_stage, "qa") == 0) {
+    if (strcmp(late_stage, "test") != 0) {
         outcome = query_decide(fixture, both);
         query_expect(late, outcome, GATE_PENDING, "SOAK_TOO_SHORT");
         assert_int_equal(outcome.ready_ms, 0);
@@ -80,6 +82,8 @@ static void test_soak__counts_from_the_last_arrival_in_any_source(void **state)
     expect_soak_from_arrival("test", "web");
     expect_soak_from_arrival("qa", "api");
     expect_soak_from_arrival("qa", "web");
+    expect_soak_from_arrival("perf", "api");
+    expect_soak_from_arrival("perf", "web");
 }
 
 /* The withdrawn release keeps its version tag, so its time would otherwise go on. */
@@ -89,10 +93,11 @@ static void expect_withdrawal_to_restart_soak(const char *stage)
     struct digest image;
 
     shop_open(fixture);
-    put_two_sources(fixture);
+    put_three_sources(fixture);
     image = PUSH("web", .tag = "1.0");
     enter(fixture, "test", QUERY_WEB ":1.0");
     enter(fixture, "qa", QUERY_WEB ":1.0");
+    enter(fixture, "perf", QUERY_WEB ":1.0");
     query_withdraw(fixture, stage, &image);
     query_expect(stage, query_decide(fixture, web_from_test), GATE_FAIL, "SOAK_NOT_CURRENT");
     fixture->time_ms += 2 * HOUR_MS;

@@ -140,6 +140,14 @@ static void give_right_back(struct catalog_fixture *fixture, const struct trial_
     shop_user(fixture, "alice", "prod/**", ACTION_APPROVE);
 }
 
+/* Somebody else gets alice's name, with the same permissions. */
+static void replace_alice(struct catalog_fixture *fixture, const struct trial_image *image)
+{
+    shop_remove_user(fixture, "alice");
+    fixture->time_ms += 1000;
+    give_right_back(fixture, image);
+}
+
 /* Names for holds and promotions, which sort by their time. */
 static const char *next_name(const struct catalog_fixture *fixture)
 {
@@ -591,6 +599,9 @@ static const struct row rows[] = {
     {"exemption: the permission for one repository was lost", .stage = STAGE(""), .judges = RELEASE, "FROZEN",
      {OVERRIDING(NULL), .before_request = freeze},
      {OVERRIDING(NULL), .before_request = freeze, .before_commit = take_right_away}},
+    {"exemption: an account was deleted and created again", .stage = STAGE(""), .judges = RELEASE, "FROZEN",
+     {OVERRIDING(NULL), .before_request = freeze},
+     {OVERRIDING(NULL), .before_request = freeze, .before_commit = replace_alice}},
 
     {"override: one of two failed gates is not named", .stage = STAGE(NO_DEBUG "," SMALL),
      .list = "gates", .judges = EACH_PLATFORM, "IMAGE_TOO_LARGE",
@@ -610,6 +621,9 @@ static const struct row rows[] = {
     {"override: the permission for one repository was lost", .stage = STAGE(NO_DEBUG),
      .judges = RELEASE, "ANNOTATION_DENIED", {OVERRIDING("debug"), .annotations = DEBUGGED},
      {OVERRIDING("debug"), .annotations = DEBUGGED, .before_commit = take_right_away}},
+    {"override: an account was deleted and created again", .stage = STAGE(NO_DEBUG),
+     .judges = RELEASE, "ANNOTATION_DENIED", {OVERRIDING("debug"), .annotations = DEBUGGED},
+     {OVERRIDING("debug"), .annotations = DEBUGGED, .before_commit = replace_alice}},
     {"override: of approvals, by the requester and the builder of one image",
      .stage = STAGE(JSON("id": "review", "type": "approvals", "rules": [{"min": 1}])),
      .judges = INDEX_AND_PLATFORMS, "APPROVALS_MISSING",

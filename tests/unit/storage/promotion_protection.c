@@ -358,6 +358,30 @@ static void test_protection__a_revision_from_before_the_upgrade(void **state)
     story_end(story);
 }
 
+/* Leases are sorted by their holders, and that of the ended revision begins with "revision/". */
+static void test_protection__a_lease_beside_one_that_has_ended(void **state)
+{
+    static const char *const holders[] = {"cluster/eu", "staging"};
+
+    (void)state;
+    for (size_t i = 0; i < COUNT(holders); i++) {
+        struct story *story =
+            story_tell(",\"tags\":{\"keepRevisions\":2}", "a/1.0, b/1.0, 1.1, 1.2");
+        const struct lease lease = {.repository = text_of("test/shop/web"),
+                                    .holder = text_of(holders[i]),
+                                    .digest = digest_of_text("a")};
+        struct buffer command = fixture_command();
+        struct command_id id = fixture_id(&story->fixture);
+
+        assert_int_equal(protection_of(&story->fixture, "test/shop/web", "a"), KEEP_REASON_NONE);
+        command_lease_put(&command, &id, text_of("cd"), &lease);
+        assert_int_equal(fixture_apply(&story->fixture, &command), OK);
+        assert_row_equal(holders[i], protection_of(&story->fixture, "test/shop/web", "a"),
+                         KEEP_REASON_LEASE);
+        story_end(story);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -376,6 +400,7 @@ int main(void)
         cmocka_unit_test(test_protection__what_is_too_deep_to_search_for_leases),
         RETENTION_TEST(test_protection__what_is_in_too_many_repositories_to_search),
         cmocka_unit_test(test_protection__a_revision_from_before_the_upgrade),
+        cmocka_unit_test(test_protection__a_lease_beside_one_that_has_ended),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
