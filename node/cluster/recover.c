@@ -61,7 +61,7 @@ struct recover {
     struct cluster_recovery *recovery;
     const char *directory;
     struct node_identity old;
-    const struct data_state *data_state; /* On the old member; NULL if it only follows a plan. */
+    const struct data_state *data_state; /* The old member's; NULL if it only follows a plan. */
     struct cluster_files files;          /* The new member's files, in recovery/. */
     struct buffer ca_key;
     struct join_token token;
