@@ -1,11 +1,10 @@
 """What scripts/test needs from pytest: the marks that divide the tests between its runs, and a list of outcomes. It
 also fails every test during which something crashed: see tests/support/cluster/crashes.py.
 
-The list goes to the file that CAISSON_OUTCOMES names. A line has the outcome (see ORDER), the seconds that the test took,
-and its name as pytest takes it. Only a test that was `late` may be tried again: any other failure can mean lost, stale
-or wrong data, which a second try would hide. A test that pytest-timeout stopped counts as crashed. So does a failed
-teardown, because the fixture may be that of another test, which a retry would not run."""
-import ast
+The list goes to the file that CAISSON_OUTCOMES names. A line has the outcome (see ORDER), the seconds that the test
+took, and its name as pytest takes it. Only a test that was `late` may be tried again: any other failure can mean lost,
+stale or wrong data, which a second try would hide. A test that pytest-timeout stopped counts as crashed. So does a
+failed teardown, because the fixture may be that of another test, which a retry would not run."""
 import collections
 import contextlib
 import os
@@ -15,7 +14,6 @@ import shutil
 import signal
 import sys
 import tempfile
-import textwrap
 import threading
 import uuid
 
@@ -133,12 +131,30 @@ class AnswerWatch:
         assert not found, "\n".join(["these answers differ from docs/openapi.yaml:", *found])
 
 
+class LateWatch:
+    """The plugin that fails a test which has passed all its checks, but missed a time limit."""
+
+    def __init__(self):
+        import caisson
+        self.missed = caisson.missed_limits = []
+
+    @pytest.hookimpl(hookwrapper=True)
+    def pytest_runtest_makereport(self):
+        report = (yield).get_result()
+        if report.when == "setup" and report.passed:
+            return
+        missed, self.missed[:] = list(self.missed), []
+        if missed and report.passed:
+            report.outcome, report.longrepr, report.is_late = "failed", "\n".join(missed), True
+
+
 def pytest_configure(config):
     config.addinivalue_line("markers", "expects_crash(pattern): the test must cause a crash that matches")
     config.addinivalue_line("markers", "allows_crash(pattern): the test may cause crashes that match")
     if HELPERS.is_dir():  # The list of outcomes also works for tests outside this tree.
         config.pluginmanager.register(CrashWatch(config))
         config.pluginmanager.register(AnswerWatch())
+        config.pluginmanager.register(LateWatch())
     for name, meaning in MARKS.items():
         config.addinivalue_line("markers", f"{name}: {meaning}")
     # pytest only warns about an exception in a thread, such as a failed assertion in a client.
@@ -163,31 +179,10 @@ def pytest_runtest_teardown():
     is_in_short_test = False
 
 
-def is_late(failure):
-    """Whether only a time limit was missed: see caisson.Late. An assertion must compare nothing but a duration."""
-    if failure.typename == "Late":
-        return True
-    try:
-        [statement] = ast.parse(textwrap.dedent(str(failure.traceback[-1].statement))).body
-    except (SyntaxError, ValueError, AssertionError):  # The source is missing, or is the head of a block.
-        return False
-    match statement:
-        case ast.Assert(test=ast.Compare(ops=[ast.Lt() | ast.LtE()], left=left, comparators=[limit])):
-            is_duration = "monotonic()" in ast.unparse(left) or "BUSY" in ast.unparse(limit)
-            return is_duration and failure.type is AssertionError
-    return False
-
-
-@pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport(call):
-    report = (yield).get_result()
-    report.is_late = report.failed and call.excinfo is not None and is_late(call.excinfo)
-
-
 def pytest_runtest_logreport(report):
     """Setup, call and teardown are reported one by one: the worst of them counts."""
     before = outcomes.get(report.nodeid, "passed")
-    outcome = "late" if getattr(report, "is_late", False) else report.outcome  # xdist reports a dead worker itself.
+    outcome = "late" if getattr(report, "is_late", False) else report.outcome
     if report.failed and (report.when == "teardown" or CRASH_IN_FAILURE.search(report.longreprtext)):
         outcome = "crashed"
     outcomes[report.nodeid] = max(before, outcome, key=ORDER.index)

@@ -133,7 +133,7 @@ def test_a_server_that_falls_silent_after_starttls_holds_up_nobody_else(company)
             while not all(answer.done() for answer in answers):
                 began = time.monotonic()
                 assert cluster.call(1, "/api/v1/users").status == 200
-                assert time.monotonic() - began < 2 * caisson.BUSY
+                caisson.expect_within(began, 2 * caisson.BUSY)
             for status, seconds in (answer.result() for answer in answers):
                 assert status == 503 and seconds < 10 * caisson.BUSY, (status, seconds)
         finally:
@@ -179,7 +179,7 @@ def test_an_answer_that_stops_in_the_middle(fresh_cluster):
         began = time.monotonic()
         answer = log_in(cluster, ("bob", "wrong"))
         assert answer.status == 503 and "the directory corp" in answer.error()[1], answer
-        assert time.monotonic() - began < 10 * caisson.BUSY
+        caisson.expect_within(began, 10 * caisson.BUSY)
         stops.clear()
         wait_until(lambda: log_in(cluster, ("bob", "wrong")).status == 401, 20, "the directory answers again")
         assert cluster.is_running(1) and cluster.pid(1) == pid

@@ -8,7 +8,7 @@ import time
 import pytest
 
 from accounts import new_user
-from caisson import BUSY, let_pass, wait_until
+from caisson import BUSY, expect_within, let_pass, wait_until
 from command import admin_env
 
 NODES = (1, 2, 3)
@@ -49,7 +49,7 @@ def test_an_old_password_that_repeats_locks_nobody_out(cluster):
         begin = time.monotonic()
         got = [log_in(cluster, node, (carol[0], "the password of last year"), OFFICE).status for _ in range(30)]
         assert got == [401] * 30
-        assert time.monotonic() - begin < 5 * BUSY, "30 times the work"
+        expect_within(begin, 5 * BUSY, "30 times the work")
         assert log_in(cluster, node, carol, OFFICE).status == 200
 
 

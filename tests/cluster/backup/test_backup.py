@@ -324,7 +324,7 @@ def test_a_dead_node_costs_its_time_once(fresh, at, tmp_path):
         blob_file(cluster.data_dir(node), digest).unlink(missing_ok=True)
     began = time.monotonic()
     said = at(cluster, "backup", "create", "--to", place, "--keep", "1", "-o", "json", code=1, node=living[0])
-    assert time.monotonic() - began < 20 * caisson.BUSY
+    caisson.expect_within(began, 20 * caisson.BUSY)
     result = document(said)
     assert set(result["missing"]) == set(lost) and result["unreachable"] == 40, result
     assert result["copied_blobs"] == result["blobs"] - 40

@@ -215,32 +215,29 @@ def test_second():
 
 
 @pytest.mark.parametrize("source, flaky, failed", [
-    (FAILS_ONCE.format("assert time.monotonic() - began < 0"), 1, 0),
-    (FAILS_ONCE.format("assert 4 <= 1 * caisson.BUSY"), 1, 0),
+    (FAILS_ONCE.format("caisson.expect_within(began, 0)"), 1, 0),
     (FAILS_ONCE.format("ask = [0, 1].pop; caisson.wait_until(lambda: ask(0) or time.sleep(1.6), 0.5, 'it')"), 1, 0),
     (FAILS_ONCE.format("caisson.wait_until(lambda: False, 0.01, 'the tag is there')"), 0, 1),
     (FAILS_ONCE.format("assert 'old' == 'new'"), 0, 1),
-    (FAILS_ONCE.format("assert 2 < 1"), 0, 1),
-    (FAILS_ONCE.format("assert time.monotonic() - began < 100 and 'old' == 'new'"), 0, 1),
-    (FAILS_ONCE.format("assert {}['tag'] < caisson.BUSY"), 0, 1),
-    (FAILS_ONCE.format("raise caisson.Late('==7==ERROR: AddressSanitizer: heap-use-after-free')"), 0, 1),
+    (FAILS_ONCE.format("caisson.expect_within(began, 0); assert 'old' == 'new'"), 0, 1),
+    (FAILS_ONCE.format("try: assert 'old' == 'new'\n        finally: caisson.expect_within(began, 0)"), 0, 1),
+    (FAILS_ONCE.format("caisson.report_late('==7==ERROR: AddressSanitizer: heap-use-after-free')"), 0, 1),
     (HANGS_ONCE, 0, 1),
     (FAILS_IN_A_THREAD, 0, 1),
     (FAILS_AFTER_THE_LAST_TEST, 0, 1),
     (BROKEN_BY_ITS_NEIGHBOUR, 0, 1),
     ("", 0, 1),
-], ids=["slow", "slow for a busy machine", "late", "lost", "stale", "wrong number", "in time but stale", "missing",
-        "sanitizer", "hang", "thread", "teardown", "neighbour", "no test"])
+], ids=["slow", "late", "lost", "stale", "late and then stale", "stale and then late", "sanitizer", "hang", "thread",
+        "teardown", "neighbour", "no test"])
 def test_only_a_late_test_is_retried(tmp_path, source, flaky, failed):
-    shutil.copy(caisson.ROOT / "tests" / "conftest.py", tmp_path)
+    (tmp_path / "conftest.py").symlink_to(caisson.ROOT / "tests" / "conftest.py")
     write(tmp_path / "test_probe.py", source)
     done = call(sys.executable, "-c", f"""
 import runpy
 runner = runpy.run_path({str(SCRIPTS / "run-tests")!r})
 runner["pytest"].__globals__["TEST_SECONDS"] = {1 if source is HANGS_ONCE else 120}
 runner["run_whole"](lambda: runner["pytest"](runner["parts"].Pytest(["test_probe.py"], workers=1)))
-print(runner["counts"]["failed"], "failed")""", cwd=tmp_path,
-                PYTHONPATH=f"{SCRIPTS}:{os.path.dirname(caisson.__file__)}")
+print(runner["counts"]["failed"], "failed")""", cwd=tmp_path)
     assert done.stdout.splitlines()[-2:] == [f"{flaky} flaky (passed only when retried)", f"{failed} failed"]
 
 

@@ -75,7 +75,7 @@ def test_a_node_that_hangs_is_not_waited_for(run):
         began = time.monotonic()
         done = run("health", "--server", f"http://127.0.0.1:{silent.getsockname()[1]}")
         assert done.returncode == 5 and "does not respond" in line_of(done)
-        assert time.monotonic() - began < 10
+        caisson.expect_within(began, 10)
 
 
 @pytest.mark.parametrize("arguments, code, words", [

@@ -102,7 +102,7 @@ def test_an_index_that_is_not_there_is_a_bounded_wait_and_a_clear_answer(cluster
         assert answer.status == 503 and "Retry-After" in answer.headers
         assert "X-Min-Raft-Index" in answer.error()[1], answer
         assert "999999999" in answer.error()[1], answer
-        assert time.monotonic() - since < QUICK
+        caisson.expect_within(since, QUICK)
     for wrong in ("-1", "x", "1.5", "99999999999999999999999"):
         answer = cluster.call(2, "/v2/index/far/manifests/one",
                               headers={"X-Min-Raft-Index": wrong})
@@ -144,7 +144,7 @@ def test_a_minority_says_no_soon_and_still_reads_what_it_has(fresh_cluster):
     # A stopping node has nobody to wait for.
     since = time.monotonic()
     cluster.script("stop")
-    assert time.monotonic() - since < QUICK
+    caisson.expect_within(since, QUICK)
     cluster.start()
     assert cluster.put_manifest(1, "minority/app", "two", manifest).status == 201
 

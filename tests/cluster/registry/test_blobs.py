@@ -317,7 +317,7 @@ def test_with_two_nodes_down_nothing_is_acknowledged(fresh_cluster):
     answer = cluster.call(1, f"/v2/blobs/alone/blobs/uploads/?digest={digest}", "POST", data,
                           OCTETS, timeout=60)
     assert answer.status == 503 and "Retry-After" in answer.headers, answer
-    assert time.monotonic() - begun < 15 * caisson.BUSY
+    caisson.expect_within(begun, 15 * caisson.BUSY)
     assert_everywhere(cluster, "blobs/alone", before, [1])
     cluster.start()
     assert read(cluster, 2, "blobs/alone", digest).status == 404

@@ -33,7 +33,7 @@ def test_generated_requests_agree_with_the_model_while_nodes_stop(fresh_cluster)
     assert left, "the crash leaves the bytes of the upload on the disk"
     asked = time.monotonic()
     assert cluster.call(2, copied, "PATCH", b"more", OCTETS).status == 404, "its copy shows that it was not empty"
-    assert time.monotonic() - asked < 10, "nobody waits for a node that has failed"
+    caisson.expect_within(asked, 10, "nobody waits for a node that has failed")
     model.run(100, stranger)
     model.revive()
     answer = cluster.call(1, copied, "PATCH", b"more", OCTETS)

@@ -342,7 +342,7 @@ def test_a_stop_waits_for_no_mirror(hub, fresh_cluster, fail):
     begin = time.monotonic()
     cluster.signal(1, signal.SIGTERM)
     assert cluster.wait_exit(1) == 0, cluster.logs()
-    assert time.monotonic() - begin < 10 * caisson.BUSY
+    caisson.expect_within(begin, 10 * caisson.BUSY)
     cluster.start()
     cluster.wait_ready()
 

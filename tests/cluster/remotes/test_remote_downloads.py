@@ -12,7 +12,7 @@ import time
 import pytest
 
 from caches import APP, NODES, Mood, Remote
-from caisson import BUSY, Cluster, digest_of, let_pass, wait_until
+from caisson import BUSY, Cluster, digest_of, expect_within, let_pass, wait_until
 
 
 @pytest.fixture(scope="module")
@@ -204,7 +204,7 @@ def test_bytes_flow_at_once_and_who_stands_still_delays_nobody(nodes, hub):
                            headers={"Authorization": http_basic(nodes.admin)})
         answer = connection.getresponse()
         first = answer.read(1000)
-        assert time.monotonic() - begin < 1 * BUSY  # The whole layer takes three seconds.
+        expect_within(begin, 1 * BUSY)  # The whole layer takes three seconds.
         assert first + answer.read() == layer
         connection.close()
 

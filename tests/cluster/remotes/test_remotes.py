@@ -125,11 +125,11 @@ def test_what_is_cached_is_served_without_its_registry(nodes, hub, fail):
             answer = remote.get("manifests/1.0", node)
             assert answer.status == 200 and answer.headers["Docker-Content-Digest"] == digest, answer
             assert "299" in answer.headers["Warning"]
-            assert time.monotonic() - begin < 3.2 * BUSY
+            caisson.expect_within(begin, 3.2 * BUSY)
             assert remote.blob(b"a layer", node).body == b"a layer"
         begin = time.monotonic()
         other.digest()
-        assert time.monotonic() - begin < 1 * BUSY
+        caisson.expect_within(begin, 1 * BUSY)
 
 
 @pytest.mark.long
@@ -240,7 +240,7 @@ def test_a_stop_waits_for_no_registry(hub, fresh_cluster):
         begin = time.monotonic()
         cluster.signal(1, signal.SIGTERM)
         assert cluster.wait_exit(1) == 0, cluster.logs()
-        assert time.monotonic() - begin < 10  # The registry may take 15 s to answer.
+        caisson.expect_within(begin, 10)  # The registry may take 15 s to answer.
 
 
 # --- lists --------------------------------------------------------------------------------------------------------

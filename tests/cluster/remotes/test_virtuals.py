@@ -331,7 +331,7 @@ def test_without_the_remotes_word_a_new_name_is_pushed_and_not_served(nodes, hub
     hub.mood.fail = "hang"
     begin = time.monotonic()
     pushed = nodes.push_image(1, f"{virtual.apps}/new/tool", "1.0", "new")
-    assert time.monotonic() - begin < 4.5 * BUSY
+    caisson.expect_within(begin, 4.5 * BUSY)
     assert nodes.call(2, f"/v2/{virtual.apps}/new/tool/manifests/1.0").status == 200
     answer = virtual.get("new/tool/manifests/1.0", 2)
     assert answer.status == 503 and virtual.remotes["hub"] in answer.error()[1], answer

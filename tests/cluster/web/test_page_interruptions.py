@@ -45,7 +45,7 @@ def test_ten_tabs_at_once(shop, open_browser):
         begun = time.monotonic()
         page.open(f"#/promotion/{shop.waiting}")
         page.until("h1", "web 1.4.2 to prod")
-    assert time.monotonic() - begun < 2 * caisson.BUSY
+    caisson.expect_within(begun, 2 * caisson.BUSY)
     page.show_tab(first)
     page.go("#/images?tab=all", "th", "dev/shop/web")
 

@@ -112,7 +112,7 @@ def test_an_address_that_only_this_machine_cannot_reach(cluster):
     began = time.monotonic()
     said = command.run(cluster, "drill", "run", code=1)
     assert f"cannot connect to node-3 at {cluster.url(3)}" in said and "not healthy" not in said, said
-    assert time.monotonic() - began < 15
+    caisson.expect_within(began, 15)
 
 
 def test_a_new_connection_does_not_vouch_for_forgotten_ones(cluster):
@@ -128,7 +128,7 @@ def test_a_new_connection_does_not_vouch_for_forgotten_ones(cluster):
     with contextlib.suppress(AssertionError):  # The first push may fail, but it must not hang.
         cluster.push_blob(1, "forgotten/app", os.urandom(2 << 20))
     cluster.push_blob(1, "forgotten/app", os.urandom(2 << 20))
-    assert time.monotonic() - began < 20
+    caisson.expect_within(began, 20)
 
 
 def test_followers_that_are_apart(cluster):

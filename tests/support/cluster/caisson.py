@@ -35,6 +35,7 @@ CONFIG = "application/vnd.oci.image.config.v1+json"
 LAYER = "application/vnd.oci.image.layer.v1.tar"
 COPIED = 64 * 1024 + 1  # Content of this size is copied before its entry; smaller content travels in the log.
 BUSY = 3  # A busy machine may take this many times as long.
+missed_limits = None  # A list while tests/conftest.py collects them.
 answer_watchers = []  # Each is called with the method, the path and the answer of every Cluster.call().
 
 
@@ -151,24 +152,34 @@ def request(url, method="GET", body=None, headers=None, auth=None, timeout=60):
         connection.close()
 
 
-class Late(AssertionError):
-    """The result was right, but it came too late. Only a test that fails in this way gets a second try."""
+def report_late(text):
+    """Fails for a missed time limit. Under pytest, the test first goes on, so that it still checks its data. If it
+    finds nothing else, it gets a second try."""
+    if missed_limits is None:
+        raise AssertionError(text)
+    missed_limits.append(text)
+
+
+def expect_within(began, seconds, what="it was done"):
+    """Checks that less than this has passed since began, a value of time.monotonic()."""
+    if (took := time.monotonic() - began) >= seconds:
+        report_late(f"not within {seconds} s, but after {took:.1f} s: {what}")
 
 
 def wait_until(check, seconds, what):
     """Calls check until it returns a true value, and returns that. seconds: for an idle machine.
 
-    At the limit, nobody can tell a slow machine from lost data. So the wait goes on for as long again, and raises Late
-    only if the value then comes."""
+    At the limit, nobody can tell a slow machine from lost data. So the wait goes on for as long again, and the test is
+    only late if the value then comes."""
     begin, last, limit, waited = time.monotonic(), "", seconds * BUSY, 0
     while True:
         try:
             value = check()
         except OSError as error:
             value, last = None, f"\n{error!r}"
-        if value and waited > limit:
-            raise Late(f"not within {limit} s, but after {waited:.1f} s: {what}")
         if value:
+            if waited > limit:
+                expect_within(begin, limit, what)
             return value
         waited = time.monotonic() - begin
         if waited > 2 * limit:
@@ -394,7 +405,7 @@ class Cluster:
         try:
             wait_until(lambda: self.status(node)["under_replicated"] == 0, seconds, "all copies are made")
         except AssertionError as late:
-            raise type(late)(f"{late}\n{self.logs()}") from None
+            raise AssertionError(f"{late}\n{self.logs()}") from None
 
     def leader(self, seconds=30):
         """Returns the leader's number."""
@@ -437,7 +448,7 @@ class Cluster:
         try:
             wait_until(lambda: len(self.states()) == 1, seconds, "all nodes have one state")
         except AssertionError as late:
-            raise type(late)(f"{late}: {self.states()}") from None
+            raise AssertionError(f"{late}: {self.states()}") from None
 
     def state_hashes(self, seconds=30):
         """Returns the state hashes of all nodes, as soon as they are at one index."""

@@ -49,7 +49,7 @@ def trial(cluster, server, **more):
     put_directory(cluster, "other", server, **more)
     began = time.monotonic()
     answer = cluster.call(1, "/api/v1/directories/other/test", "POST", {"user": "alice"}).json()
-    assert time.monotonic() - began < 10 * caisson.BUSY
+    caisson.expect_within(began, 10 * caisson.BUSY)
     assert cluster.call(1, "/api/v1/directories/other", "DELETE").status == 204
     return answer
 
