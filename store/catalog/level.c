@@ -60,32 +60,32 @@ bool catalog_releases_are_due(struct catalog_txn *txn)
     return table_get(txn, TABLE_META, RELEASES_MIGRATION_KEY, &cursor) == OK;
 }
 
-unsigned level_of_clients(void)
+unsigned needs_level_3(void)
 {
     return LEVEL_3;
 }
 
-unsigned level_of_people(void)
+unsigned needs_level_4(void)
 {
     return LEVEL_4;
 }
 
-unsigned level_of_operations(void)
+unsigned needs_level_6(void)
 {
     return LEVEL_6;
 }
 
-unsigned level_of_guarantees(void)
+unsigned needs_level_7(void)
 {
     return LEVEL_7;
 }
 
-unsigned level_of_verified(void)
+unsigned needs_level_8(void)
 {
     return LEVEL_8;
 }
 
-unsigned level_of_releases(void)
+unsigned needs_level_9(void)
 {
     return LEVEL_9;
 }

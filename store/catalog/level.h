@@ -74,13 +74,13 @@ uint64_t catalog_level_since(struct catalog_txn *txn, unsigned level);
 bool catalog_releases_are_due(struct catalog_txn *txn);
 
 /* Returns LEVEL_3, for body_level in command rows. */
-unsigned level_of_clients(void);
+unsigned needs_level_3(void);
 /* These return the later levels, for the same purpose. */
-unsigned level_of_people(void);
-unsigned level_of_operations(void);
-unsigned level_of_guarantees(void);
-unsigned level_of_verified(void);
-unsigned level_of_releases(void);
+unsigned needs_level_4(void);
+unsigned needs_level_6(void);
+unsigned needs_level_7(void);
+unsigned needs_level_8(void);
+unsigned needs_level_9(void);
 
 /* The level and version that a member announced. ERROR_NOT_FOUND: none yet. version is borrowed. */
 enum error catalog_member_level(struct catalog_txn *txn, uint64_t id, unsigned *level,
