@@ -221,7 +221,7 @@ def test_second():
     (FAILS_ONCE.format("assert 'old' == 'new'"), 0, 1),
     (FAILS_ONCE.format("caisson.expect_within(began, 0); assert 'old' == 'new'"), 0, 1),
     (FAILS_ONCE.format("try: assert 'old' == 'new'\n        finally: caisson.expect_within(began, 0)"), 0, 1),
-    (FAILS_ONCE.format("caisson.report_late('==7==ERROR: AddressSanitizer: heap-use-after-free')"), 0, 1),
+    (FAILS_ONCE.format("caisson.expect_within(began, 0, '==7==ERROR: AddressSanitizer: heap-use-after-free')"), 0, 1),
     (HANGS_ONCE, 0, 1),
     (FAILS_IN_A_THREAD, 0, 1),
     (FAILS_AFTER_THE_LAST_TEST, 0, 1),

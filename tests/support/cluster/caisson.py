@@ -152,18 +152,15 @@ def request(url, method="GET", body=None, headers=None, auth=None, timeout=60):
         connection.close()
 
 
-def report_late(text):
-    """Fails for a missed time limit. Under pytest, the test first goes on, so that it still checks its data. If it
-    finds nothing else, it gets a second try."""
-    if missed_limits is None:
-        raise AssertionError(text)
-    missed_limits.append(text)
-
-
 def expect_within(began, seconds, what="it was done"):
-    """Checks that less than this has passed since began, a value of time.monotonic()."""
-    if (took := time.monotonic() - began) >= seconds:
-        report_late(f"not within {seconds} s, but after {took:.1f} s: {what}")
+    """Fails unless less than this has passed since began, a value of time.monotonic(). Under pytest, the test first
+    goes on, so that it still checks its data. If it finds nothing else, it gets a second try."""
+    took = time.monotonic() - began
+    if took < seconds:
+        return
+    text = f"not within {seconds} s, but after {took:.1f} s: {what}"
+    assert missed_limits is not None, text
+    missed_limits.append(text)
 
 
 def wait_until(check, seconds, what):
