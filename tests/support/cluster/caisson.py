@@ -21,8 +21,8 @@ import urllib.parse
 import crashes
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-# Several modules of this folder also run as scripts, without tests/conftest.py.
-sys.path.append(str(ROOT / "tests" / "support" / "programs"))
+# Several modules of this folder also run as scripts, without tests/conftest.py. Debian has a `samba` too.
+sys.path.insert(0, str(ROOT / "tests" / "support" / "programs"))
 BINARY = pathlib.Path(os.environ.get("CAISSON", ROOT / "build" / "caisson")).absolute()
 # With failpoints; built by scripts/test --long for the sanitizers anyway.
 DEBUG = pathlib.Path(os.environ.get("CAISSON_DEBUG", ROOT / "build" / "asan" / "caisson")).absolute()
