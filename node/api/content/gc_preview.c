@@ -160,7 +160,7 @@ json_t *gc_preview_json(struct worker *worker, struct catalog_txn *txn,
                         const struct gc_preview_options *options)
 {
     struct preview preview = {.txn = txn,
-                              .now_ms = log_time_now(worker->log_time),
+                              .now_ms = stamp_now(txn, agreed_time_ms(worker)),
                               .rows_max = options->rows_max,
                               .n_left = options->work_max < EXAMINED_MAX ? options->work_max
                                                                          : EXAMINED_MAX,

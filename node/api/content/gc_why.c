@@ -259,7 +259,7 @@ static json_t *why_json(struct why *why)
 enum error gc_why_get(struct api_call *call)
 {
     struct why why = {.txn = call->txn,
-                      .now_ms = log_time_now(call->worker->log_time),
+                      .now_ms = stamp_now(call->txn, agreed_time_ms(call->worker)),
                       .deletion = {.txn = call->txn,
                                    .deleter = DELETER_UNTAGGED,
                                    .mode = DELETION_EXPLAINED,

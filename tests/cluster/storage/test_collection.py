@@ -298,6 +298,17 @@ def test_leaders_that_change_all_the_time_collect(collecting):
 
 
 @pytest.mark.slow
+def test_the_preview_shows_content_as_soon_as_it_is_due(fresh_cluster):
+    """Otherwise, it would contradict the status for a moment."""
+    cluster = fresh_cluster(nodes=1, extra="collect_interval_ms: 600000\n")  # Collects only on request.
+    set_lease(cluster, 1)
+    for number in (1, 2):
+        lone_blob(cluster, "gc-due/a", number)
+        caisson.let_pass(1.52)  # A grace period lasts one and a half times the setting.
+        assert cluster.call(1, "/api/v1/gc/preview").json()["blobs"] == number
+
+
+@pytest.mark.slow
 def test_status_tells_what_is_due_and_why_it_stays(fresh_cluster, run):
     cluster = fresh_cluster(extra="collect_interval_ms: 600000\n")  # Collects only on request.
     nodes = (1, 2, 3)
