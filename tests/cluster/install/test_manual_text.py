@@ -262,5 +262,6 @@ def test_a_page_with_commands_has_steps_that_match_it():
 
 
 def test_all_steps_have_their_page():
-    found = set(manual.STEPS.rglob("*.steps"))
+    """The steps in machines/ are chosen by their tests, and run a page in another setting."""
+    found = set(manual.STEPS.rglob("*.steps")) - set(manual.STEPS.glob("machines/*"))
     assert found and found <= {manual.steps_of(page) for page in manual.pages()}
