@@ -122,6 +122,7 @@ static void transfer_done(struct upstream_transfer *transfer, enum error error, 
     struct reason why = {""};
 
     snprintf(why.text, sizeof why.text, "%s", text);
+    request->answer.is_final = error == ERROR_NOT_FOUND || request->answer.retry_ms > 0;
     request->transfer = NULL;
     uv_close((uv_handle_t *)&transfer->timer, transfer_closed_cb);
     transfer->events->done(request, error, &why);

@@ -16,6 +16,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #define BUFFER_SIZE (128L * 1024)
 
@@ -26,6 +27,7 @@ struct hop {
     void *data;
     struct log_origin origin;
     struct outbound_way way;
+    bool is_relayed; /* A proxy reads the request, instead of opening a tunnel for it. */
     CURL *easy;
     struct curl_slist *headers;
     uint64_t progress_ms, header_ms;
@@ -178,6 +180,7 @@ static void set_up(struct hop *hop, const struct hop_ask *ask)
     CURL *easy = hop->easy;
 
     outbound_way_choose(&hop->way, hop->hops->rules, easy, ask->url, 0);
+    hop->is_relayed = hop->way.has_proxy && strncasecmp(ask->url, "http:", 5) == 0;
     if (hop->way.has_proxy && hop->way.refused == OK && ask->no_proxy != NULL) {
         outbound_way_refuse(&hop->way, ask->no_proxy);
     }
@@ -246,6 +249,13 @@ unsigned hop_status(const struct hop *hop)
 
     curl_easy_getinfo(hop->easy, CURLINFO_RESPONSE_CODE, &status);
     return (unsigned)status;
+}
+
+bool hop_may_be_proxy_error(const struct hop *hop)
+{
+    unsigned status = hop_status(hop);
+
+    return hop->is_relayed && (status == 403 || status >= 500);
 }
 
 bool hop_is_untrusted(const struct hop *hop)

@@ -65,6 +65,9 @@ void hop_drop(struct hop *hop);
 unsigned hop_status(const struct hop *hop);
 /* In done(): was the host's certificate refused? */
 bool hop_is_untrusted(const struct hop *hop);
+/* Can the answer be an error page of this node's proxy? Without TLS, its refusals and failures look
+ * like those of the host. */
+bool hop_may_be_proxy_error(const struct hop *hop);
 /* The value of the header, "" if it is missing; n: 0 for the first of several. */
 const char *hop_header(const struct hop *hop, const char *name, size_t n);
 int64_t hop_length(const struct hop *hop); /* -1: unknown. */

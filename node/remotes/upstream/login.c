@@ -52,6 +52,7 @@ struct cached_token {
     struct hop *hop;
     struct buffer answer;
     unsigned status; /* The answer's HTTP status; 0: there is no answer. */
+    bool may_be_proxy_error;
     /* The token itself; header NULL: none. */
     char *header;
     uint64_t serial, until_ms;
@@ -171,6 +172,7 @@ static void cached_token_end(struct cached_token *cached, enum error error, uint
 
         list_remove(&wait->link);
         wait->status = cached->status;
+        wait->may_be_proxy_error = cached->status != 0 && cached->may_be_proxy_error;
         wait->cb(wait, error, retry_ms, why);
     }
 }
@@ -330,6 +332,7 @@ static void done_cb(struct hop *hop, void *data, enum error error, const struct 
     }
     if (error == OK) {
         cached->status = hop_status(hop);
+        cached->may_be_proxy_error = hop_may_be_proxy_error(hop);
         error = judge_answer(cached, cached->status, &retry_ms, &problem);
     } else {
         char host[LOCATION_HOST_MAX];

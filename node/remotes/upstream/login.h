@@ -25,7 +25,8 @@ struct upstream;
 
 struct login_wait {
     struct list link;
-    unsigned status; /* For cb: of the token service's answer; 0: none. */
+    unsigned status;         /* For cb: of the token service's answer; 0: none. */
+    bool may_be_proxy_error; /* For cb: see hop_may_be_proxy_error(). */
     /* Called from the loop. OK: login_token() returns the token. ERROR_UNAUTHORIZED: the
      * login was refused, or there is none. ERROR_NOT_FOUND: the service has no such repository, or
      * hides it. ERROR_BUSY with retry_ms: limited. Others: the token service does not answer. Only

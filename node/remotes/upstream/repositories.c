@@ -56,8 +56,12 @@ static void page_cb(struct upstream_request *request, enum error error, const st
 
 static void end(struct listing *listing, enum error error, const struct reason *why)
 {
-    listing->transfer->request->answer.status = listing->request.answer.status;
-    transfer_end(listing->transfer, error, listing->request.answer.retry_ms, why);
+    const struct upstream_answer *last = &listing->request.answer;
+
+    listing->transfer->request->answer.status = last->status;
+    listing->transfer->request->answer.token_status = last->token_status;
+    listing->transfer->is_local = error != ERROR_UNSUPPORTED && !last->is_final;
+    transfer_end(listing->transfer, error, last->retry_ms, why);
 }
 
 /* Did the registry say no, as opposed to saying nothing? */

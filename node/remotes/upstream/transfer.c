@@ -198,6 +198,32 @@ static void account(const struct upstream_transfer *transfer, struct reason *why
     }
 }
 
+/* See struct upstream_answer. */
+static bool is_final(const struct upstream_transfer *transfer)
+{
+    const struct upstream_answer *answer = &transfer->request->answer;
+
+    if (answer->is_quarantined) {
+        return true;
+    }
+    if (transfer->error == OK || transfer->is_local) {
+        return false;
+    }
+    switch (transfer->error) {
+    case ERROR_NOT_FOUND:
+    case ERROR_BUSY:
+    case ERROR_INVALID:
+    case ERROR_TOO_LARGE:
+    case ERROR_UNSUPPORTED:
+        return true;
+    case ERROR_UNAUTHORIZED: /* Each node reads the login from a file of its own. */
+        return !registry_has_login(transfer->registry);
+    default: /* A success with unusable content may have been damaged or replaced on the way. */
+        return answer->status >= 300 || answer->token_status >= 300 ||
+               transfer->registry->settings.is_offline;
+    }
+}
+
 /* Call the last event, in which the owner may free the request. */
 static void report(struct upstream_transfer *transfer)
 {
@@ -214,6 +240,7 @@ static void report(struct upstream_transfer *transfer)
     if (!transfer->is_api && transfer->upstream->command == NULL) {
         account(transfer, &why);
     }
+    request->answer.is_final = is_final(transfer);
     request->answer.retry_ms = transfer->retry_ms;
     request->answer.body =
         error == OK && (transfer->kind == UPSTREAM_MANIFEST || transfer->kind == UPSTREAM_DOCUMENT)
@@ -296,6 +323,7 @@ static void done_cb(struct hop *hop, void *data, enum error error, const struct 
 
     transfer->request->answer.status = error == OK ? hop_status(hop) : 0;
     transfer->request->answer.token_status = 0;
+    transfer->is_local = hop_may_be_proxy_error(hop);
     if (error == OK) {
         answer_judge(transfer);
     } else {
@@ -366,6 +394,7 @@ static void login_cb(struct login_wait *wait, enum error error, uint64_t retry_m
 
     transfer->request->answer.status = 0;
     transfer->request->answer.token_status = error != OK ? wait->status : 0;
+    transfer->is_local = error != OK && wait->may_be_proxy_error;
     if (error == OK) {
         transfer_go_on(transfer);
     } else if (error == ERROR_NOT_FOUND) {
@@ -560,6 +589,7 @@ static void queue_tick(struct upstream_transfer *transfer, uint64_t now)
         (void)fail(&why, ERROR_BUSY, "all %u connections to %s were busy for %" PRIu64 " s",
                    REGISTRY_CONNECTIONS(class_of(transfer)), registry_who(transfer->registry),
                    most / 1000);
+        transfer->is_local = true;
         transfer_end(transfer, ERROR_BUSY, QUEUE_RETRY_MS, &why);
     }
 }

@@ -104,6 +104,7 @@ struct upstream_transfer {
     enum error error;
     bool is_untrusted; /* The host's certificate was refused: waiting does not help. */
     bool is_well;      /* The error was not the registry's fault. */
+    bool is_local;     /* It looks like the registry's refusal, but may come from this node. */
     struct reason why;
     uint64_t retry_ms;
 };

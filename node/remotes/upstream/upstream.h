@@ -80,6 +80,9 @@ struct upstream_answer {
     /* The last answer's HTTP status; 0: there was no answer, or only half of one. */
     unsigned status;
     unsigned token_status; /* Instead, if no token came: of the token service's answer. */
+    /* After an error: every node would get it, because it is the upstream's own answer or follows
+     * from the remote's settings. False: it may be this node's trouble, so ask another node. */
+    bool is_final;
     /* For api_start(), the URL of the next page, or NULL. It is valid during done(). */
     const char *next;
     uint64_t retry_ms; /* After an error: do not ask again before this time. 0: any time. */
