@@ -14,6 +14,7 @@
 #include "node/core/peers/peers.h"
 #include "node/core/worker.h"
 #include "node/download/download.h"
+#include "node/download/downloads.h"
 #include "node/download/private.h"
 #include "node/download/source.h"
 #include "node/s3/s3.h"
@@ -72,7 +73,7 @@ static void get_piece(struct s3_request *request, struct bytes piece)
 {
     struct object_get *get = container_of(request, struct object_get, request);
 
-    if (piece.size > get->source->size - get->source->offset) {
+    if (piece.size > get->source->end - get->source->offset) {
         refuse_size(get);
     } else {
         source_take(get->source, piece);
@@ -86,10 +87,16 @@ static bool is_worth_another_try(const struct object_get *get)
     struct bucket *bucket = get->reads->home->bucket;
     const struct source *source = get->source;
 
-    return source->offset < source->size &&
+    return source->offset < source->end &&
            ((get->request.result == S3_UNAVAILABLE &&
              source->offset - get->begun_at >= PIECE_SIZE) ||
             bucket_current(bucket) == NULL || get->moves != bucket->moves);
+}
+
+/* Any other failure may come from this node's network, clock or credentials. */
+static bool is_about_object(const struct s3_request *request)
+{
+    return request->result == S3_NO_KEY || request->is_archived;
 }
 
 static void get_done(struct s3_request *request, enum error error, const struct reason *why)
@@ -104,7 +111,7 @@ static void get_done(struct s3_request *request, enum error error, const struct 
         return;
     }
     reads_note(get->reads, request, why, &refusal);
-    if (source->offset == source->size) {
+    if (source->offset == source->end) {
         get_over(get, OK, NULL);
     } else if (error == OK || request->result == S3_WRONG_RANGE) {
         refuse_size(get);
@@ -115,9 +122,10 @@ static void get_done(struct s3_request *request, enum error error, const struct 
             loss_note_unreadable_at(get->reads, &get->name, source->offset, request, why);
         }
         if (loss_is_hanging(get->reads, &get->name)) {
-            refusal = (struct reason){READS_HANGING};
+            get_over(get, ERROR_UNAVAILABLE, &(struct reason){READS_HANGING});
+        } else {
+            get_over(get, is_about_object(request) ? ERROR_UNAVAILABLE : ERROR_IO, &refusal);
         }
-        get_over(get, ERROR_UNAVAILABLE, &refusal);
     }
 }
 
@@ -145,13 +153,18 @@ static void ask(struct source *source)
     get->reads = source->downloads->data;
     get->begun_at = source->offset;
     if (reads_find(get->reads, &source->digest, &get->name, key, &why) != OK) {
-        get_over(get, ERROR_UNAVAILABLE, &why);
+        bool is_up = bucket_check_up(get->reads->home->bucket, NULL) == OK;
+
+        get_over(get, is_up ? ERROR_UNAVAILABLE : ERROR_IO, &why);
         return;
     }
     get->moves = get->reads->home->bucket->moves;
     s3_send(bucket_s3(get->reads->home->bucket), &get->request,
-            &(struct s3_ask){
-                .operation = S3_GET, .key = key, .offset = source->offset, .is_urgent = true},
+            &(struct s3_ask){.operation = S3_GET,
+                             .key = key,
+                             .offset = source->offset,
+                             .size = source->end < source->size ? source->end - source->offset : 0,
+                             .is_urgent = true},
             &events);
     if (source->is_paused) {
         s3_pause(&get->request);
@@ -196,6 +209,11 @@ static bool is_kept(const struct download *download)
     return reads_may_keep(download->downloads->data, download->size);
 }
 
+static bool is_wanted(struct downloads *downloads, const struct follower *follower)
+{
+    return reads_may_keep(downloads->data, follower->size);
+}
+
 static void noted_cb(struct control_propose *propose, enum error error,
                      const struct command_result *result)
 {
@@ -233,4 +251,5 @@ const struct origin bucket_origin = {.noun = "server",
                                      .cancel = cancel,
                                      .is_kept = is_kept,
                                      .record = record,
+                                     .is_wanted = is_wanted,
                                      .sent_wrong = sent_wrong};

@@ -36,6 +36,9 @@
 #define WINDOW_MAX (4 * CHUNK_SIZE)
 /* Bounds the memory of all windows. If there are more reads, they take turns. */
 #define WINDOWS_MAX 64u
+/* A client that reads nothing for this long loses its turn. Its window then counts only among the
+ * listener's buffered responses, which disconnects such clients when it needs the memory. */
+#define STALLED_MS 1000u
 
 struct range_read {
     struct reads *reads;
@@ -44,6 +47,9 @@ struct range_read {
     struct list link;     /* While it waits for its turn. */
     uint64_t offset, end; /* offset: of the next byte to send. */
     bool has_begun, has_sums;
+    bool is_stalled;  /* It has lost its turn. */
+    uv_timer_t timer; /* On the client's worker, while a window drains. */
+    size_t queued;    /* The bytes that waited for the client at the last look. */
     struct chunk_sums sums;
     struct object_name name;
     struct s3_request request;
@@ -188,14 +194,19 @@ static void take_turns(struct reads *reads, bool is_vacated, struct range_read *
     uv_mutex_unlock(&reads->lock);
 }
 
+static void closed_cb(uv_handle_t *timer)
+{
+    free(container_of((uv_timer_t *)timer, struct range_read, timer));
+}
+
 static void read_over(struct range_read *read)
 {
     struct exchange *exchange = read->answer.exchange;
 
     chunk_sums_release(&read->sums);
     buffer_release(&read->bytes);
-    take_turns(read->reads, true, NULL);
-    free(read);
+    take_turns(read->reads, !read->is_stalled, NULL);
+    uv_close((uv_handle_t *)&read->timer, closed_cb);
     exchange_release(exchange);
 }
 
@@ -213,15 +224,31 @@ static void read_fail(struct range_read *read)
     }
 }
 
+static void stalled_cb(uv_timer_t *timer)
+{
+    struct range_read *read = container_of(timer, struct range_read, timer);
+    size_t queued = exchange_queued(read->answer.exchange);
+
+    if (queued == read->queued) {
+        read->is_stalled = true;
+        uv_timer_stop(timer);
+        take_turns(read->reads, true, NULL);
+    }
+    read->queued = queued;
+}
+
 static void drained_cb(struct exchange *exchange)
 {
     struct range_read *read = exchange_data(exchange);
+    bool has_turn = !read->is_stalled;
 
+    uv_timer_stop(&read->timer);
     exchange_set_data(exchange, NULL, NULL);
     if (exchange_is_gone(exchange)) {
         read_over(read);
     } else {
-        take_turns(read->reads, true, read);
+        read->is_stalled = false;
+        take_turns(read->reads, has_turn, read);
     }
 }
 
@@ -260,6 +287,8 @@ static void write_run(struct task *task)
     } else if (is_there && write_window(read)) {
         exchange_set_data(exchange, read, NULL);
         exchange_on_drained(exchange, drained_cb);
+        read->queued = exchange_queued(exchange);
+        uv_timer_start(&read->timer, stalled_cb, STALLED_MS, STALLED_MS);
         return;
     }
     read_over(read);
@@ -275,6 +304,7 @@ void range_serve(struct reads *reads, const struct blob_answer *answer)
     read->offset = answer->range.first;
     read->end = answer->range.first + answer->range.length;
     chunk_sums_init(&read->sums);
+    CHECK(uv_timer_init(&answer->worker->loop, &read->timer) == 0);
     exchange_hold(answer->exchange);
     take_turns(reads, false, read);
 }

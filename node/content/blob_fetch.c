@@ -59,7 +59,7 @@ static void fetch_piece(struct holder_read *read, struct bytes piece)
     if (fetch->is_small) {
         buffer_append(&fetch->content, piece);
     } else if (exchange_is_gone(exchange)) {
-        peer_cancel(&read->request);
+        holder_read_cancel(read);
     } else if (read->received < read->range.length || fetch_is_right(fetch)) {
         if (!fetch->has_begun) {
             fetch->has_begun = true;

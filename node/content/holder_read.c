@@ -1,6 +1,7 @@
 #include "node/content/holder_read.h"
 
 #include "base/assert.h"
+#include "base/clock.h"
 #include "base/log.h"
 #include "node/core/peers/content_range.h"
 #include "node/core/peers/request.h"
@@ -70,6 +71,21 @@ static void header_cb(struct peer_request *request)
     }
 }
 
+static void check_pace(struct holder_read *read, size_t size)
+{
+    uint64_t now = clock_monotonic_ms();
+
+    if (read->is_paused || read->ranges.size > 0 || read->verdict != PACE_GO_ON) {
+        return;
+    }
+    pace_count(&read->pace, now, size);
+    read->verdict = pace_judge(&read->pace, now, read->range.length - read->received,
+                               read->n > 1 ? PACE_OTHER_SOURCE : PACE_SAME_SOURCE);
+    if (read->verdict != PACE_GO_ON) {
+        peer_cancel(&read->request);
+    }
+}
+
 static void piece_cb(struct peer_request *request, struct bytes piece)
 {
     struct holder_read *read = container_of(request, struct holder_read, request);
@@ -77,6 +93,7 @@ static void piece_cb(struct peer_request *request, struct bytes piece)
     read->is_refused |= piece.size > read->range.length - read->received;
     if (!read->is_refused) {
         read->received += piece.size;
+        check_pace(read, piece.size);
         read->piece(read, piece);
     }
 }
@@ -92,13 +109,17 @@ static void done_cb(struct peer_request *request, enum error error, const struct
         return;
     }
     read->why = read->is_refused ? read->why : *why;
-    if ((error == ERROR_CANCELED && !read->is_refused) ||
+    if (read->verdict != PACE_GO_ON) {
+        fail(&read->why, ERROR_TIMEOUT, PACE_TEXT, peer_name_of(request).text, read->pace.rate);
+    }
+    if (read->is_canceled || peers_is_closing(read->peers) || read->verdict == PACE_GIVE_UP ||
+        (error == ERROR_CANCELED && !read->is_refused && read->verdict == PACE_GO_ON) ||
         (read->received > 0 && read->ranges.size > 0)) {
         read->next = read->n;
     } else if (read->received > read->asked_at) {
         LOG_WARN("reading a blob from %s failed after %" PRIu64 " of %" PRIu64
-                 " bytes: requesting the rest from the nodes that have it",
-                 peer_name_of(request).text, read->received, read->range.length);
+                 " bytes: requesting the rest from the nodes that have it (%s)",
+                 peer_name_of(request).text, read->received, read->range.length, read->why.text);
         begin_round(read, read->order[read->next - 1]);
     }
     ask_next(read);
@@ -126,6 +147,8 @@ static void ask_next(struct holder_read *read)
     snprintf(target, sizeof target, "/internal/v1/blobs/%s", text);
     read->asked_at = read->received;
     read->is_refused = false;
+    read->verdict = PACE_GO_ON;
+    pace_interrupt(&read->pace);
     peer_request_init(&read->request, read->order[read->next++], "GET", target, &events);
     if (is_partial(read)) {
         snprintf(text, sizeof text, "bytes=%" PRIu64 "-%" PRIu64,
@@ -151,5 +174,12 @@ void holder_read_start(struct holder_read *read)
 void holder_read_pause(struct holder_read *read, bool is_paused)
 {
     read->is_paused = is_paused;
+    pace_interrupt(&read->pace);
     (is_paused ? peer_pause : peer_resume)(&read->request);
+}
+
+void holder_read_cancel(struct holder_read *read)
+{
+    read->is_canceled = true;
+    peer_cancel(&read->request);
 }

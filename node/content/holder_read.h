@@ -3,12 +3,13 @@
 
 #include "base/digest.h"
 #include "node/content/blob_range.h"
+#include "node/content/pace.h"
 #include "node/core/peers/peers.h"
 #include "store/catalog/content/holders.h"
 
 /* Reads a blob, or a range of it, from the other nodes that hold it. They are asked in turn. If an
- * answer breaks off, they are asked for the rest. The owner embeds this, keeps it until done(), and
- * checks the digest. */
+ * answer breaks off or crawls, they are asked for the rest. The owner embeds this, keeps it until
+ * done(), and checks the digest. */
 
 struct holder_read {
     /* Set by the owner, who zeroes the rest. */
@@ -23,12 +24,14 @@ struct holder_read {
     /* ERROR_UNAVAILABLE, or ERROR_CORRUPT if the blob has no holder. why is for a client. */
     void (*done)(struct holder_read *read, enum error error, const struct reason *why);
     uint64_t received;
-    struct peer_request request; /* peer_cancel() ends the read. */
+    struct peer_request request;
     /* Private. */
     uint64_t order[HOLDERS_MAX];
     size_t n, next;
     uint64_t asked_at; /* The value of received when the request began. */
-    bool is_refused, is_paused;
+    bool is_refused, is_paused, is_canceled;
+    struct pace pace;
+    enum pace_verdict verdict; /* About the running request. */
     struct reason why;
 };
 
@@ -36,5 +39,7 @@ struct holder_read {
 void holder_read_start(struct holder_read *read);
 /* A few pieces may still arrive after a pause. */
 void holder_read_pause(struct holder_read *read, bool is_paused);
+/* done() follows with an error, unless all bytes have arrived. */
+void holder_read_cancel(struct holder_read *read);
 
 #endif

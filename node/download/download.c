@@ -40,10 +40,12 @@
 #include "node/download/growing_file.h"
 #include "node/download/origin.h"
 #include "node/download/private.h"
+#include "node/download/room.h"
 #include "node/download/wrong.h"
 #include "store/blobs/upload.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #define PENDING_MAX (4 * PIECE_SIZE)
 /* Readers do not get the end of the content before its digest was checked. */
@@ -57,6 +59,17 @@
 /* How often, and for how long, to propose a blob to a log that does not accept entries. */
 #define RECORD_MS     5000u
 #define RECORD_MAX_MS (10u * 60 * 1000)
+#define STALLED_MS    2000u
+/* So many of its followers' repositories are tried, before a download fails for all of them. */
+#define REPOSITORIES_MAX 4u
+/* For this time after a download has begun, ranges wait for it. Those of a small layer are thus
+ * verified, and the rate of a large one is known. */
+#define PATIENCE_MS 3000u
+/* Lazy pulls read small ranges, which get an excerpt. A larger one only does if it is this far
+ * away. Once excerpts have cost this part of the blob, all ranges wait. */
+#define EXCERPT_SMALL_SIZE (1024u * 1024)
+#define EXCERPT_FAR_S      20u
+#define EXCERPT_PART       8u
 
 static void download_next(struct download *download);
 
@@ -69,9 +82,15 @@ static void drop_pending(struct download *download)
     download->filling = NULL;
 }
 
+static struct blob_store *blobs_of(const struct download *download)
+{
+    return download->downloads->home->content->blobs;
+}
+
 static void drop_upload(struct download *download)
 {
     PRE(!download->is_writing);
+    transit_end(blobs_of(download), &download->transit);
     if (download->upload != NULL) {
         upload_discard(download->upload, &download->downloads->home->loop);
         download->upload = NULL;
@@ -81,6 +100,7 @@ static void drop_upload(struct download *download)
 static void drop_growing_file(struct download *download, enum error error, const struct reason *why)
 {
     download->error = error;
+    download->why = *why;
     if (download->growing != NULL) {
         growing_file_break(download->growing, error, why);
         growing_file_release(download->growing);
@@ -93,6 +113,12 @@ static void end_download(struct download *download)
     drop_pending(download);
     drop_upload(download);
     download->state = DOWNLOAD_OVER;
+}
+
+static void end_closing(struct download *download)
+{
+    drop_growing_file(download, ERROR_IO, &(struct reason){"this node is stopping"});
+    end_download(download);
 }
 
 static void refuse_content(struct download *download)
@@ -174,11 +200,17 @@ static bool is_kept(const struct download *download)
 {
     const struct origin *origin = download->downloads->origin;
 
-    return download->is_needed || (origin->is_kept != NULL && origin->is_kept(download));
+    if (download->is_needed) {
+        return true;
+    }
+    return origin->is_kept != NULL && origin->is_kept(download) &&
+           (download->transit.size == 0 ||
+            room_check(download->downloads, download->size, NULL) == OK);
 }
 
 static void commit(struct download *download)
 {
+    transit_end(blobs_of(download), &download->transit);
     download->state = DOWNLOAD_RUNNING;
     download->as_of_ms = copy_time_begin(download->downloads->home);
     download->is_writing = true;
@@ -196,10 +228,11 @@ static void reconsider(struct download *download)
     }
 }
 
-/* An excerpt has no digest. */
+/* A part has no digest. */
 static bool is_acceptable(const struct download *download)
 {
-    return download->first > 0 || upload_is(download->upload, &download->digest);
+    return download->end - download->first < download->size ||
+           upload_is(download->upload, &download->digest);
 }
 
 static void finish_download(struct download *download)
@@ -222,8 +255,8 @@ static void finish_download(struct download *download)
 static bool publish(struct download *download)
 {
     uint64_t written = upload_size(download->upload);
-    uint64_t tail = download->size < TAIL_SIZE ? download->size : TAIL_SIZE;
-    uint64_t readable = written < download->size - tail ? written : download->size - tail;
+    uint64_t tail = download->end < TAIL_SIZE ? download->end : TAIL_SIZE;
+    uint64_t readable = written < download->end - tail ? written : download->end - tail;
     int fd;
 
     if (!growing_file_is_open(download->growing)) {
@@ -234,10 +267,11 @@ static bool publish(struct download *download)
         growing_file_open(download->growing, fd);
     }
     /* Who needs a copy waits for the commit. */
-    if (written == download->size && !download->is_needed && is_acceptable(download)) {
+    if (written == download->end && !download->is_needed && is_acceptable(download)) {
         readable = written;
     }
     growing_file_advance(download->growing, readable);
+    download->moved_ms = clock_monotonic_ms();
     return true;
 }
 
@@ -268,8 +302,11 @@ static void forget_consumed(struct download *download)
 
 static void disk_fails(struct download *download, enum error error, const struct reason *why)
 {
-    download->disk_error = error;
+    download->disk_error = ERROR_IO;
     download->why = *why;
+    if (error == ERROR_FULL) {
+        download->disk_error = room_fail(download->downloads, &download->why);
+    }
     drop_pending(download);
     if (download->is_sourcing) {
         source_cancel(&download->source);
@@ -305,6 +342,8 @@ static void seal(struct download *download)
 
 static void append(struct download *download)
 {
+    transit_grow(blobs_of(download), &download->transit,
+                 piece_queue_first(&download->pending).size);
     download->is_writing = true;
     periodic_begin(&download->downloads->job);
     upload_append(download->upload, &download->downloads->home->loop,
@@ -350,34 +389,64 @@ static void source_done(struct source *source, enum error error, const struct re
     periodic_end(&downloads->job);
 }
 
+/* What the follower asks of the source. */
+static void add_demand(struct source_demand *demand, const struct follower *follower)
+{
+    demand->is_direct |= follower->is_direct;
+    demand->is_own |= !follower->is_direct;
+    if (demand->client.id[0] == '\0') {
+        demand->client = follower->client;
+    }
+}
+
 static void begin(struct download *download)
 {
     static const struct source_events events = {.piece = source_piece, .done = source_done};
     struct source_blob blob = {.repository = download->repository,
                                .digest = download->digest,
                                .size = download->size,
+                               .offset = upload_size(download->upload),
+                               .end = download->end,
                                .is_unshared = download->is_passing &&
                                               download->downloads->origin->is_tried_by_each};
+    struct source_demand demand = {0};
 
-    if (download->upload == NULL) {
-        download->upload = download->is_passing
-                               ? upload_create_in_memory(download->first)
-                               : upload_create(download->downloads->home->content->blobs);
-        upload_expect(download->upload, download->digest.algorithm);
-    }
-    if (download->growing == NULL) {
-        download->growing = growing_file_create(download->size);
-        if (upload_size(download->upload) > 0) {
-            (void)publish(download); /* Otherwise the next append tries again. */
-        }
+    LIST_FOR_EACH (item, &download->followers) {
+        add_demand(&demand, container_of(item, struct follower, link));
     }
     download->state = DOWNLOAD_RUNNING;
     download->source_error = OK;
     download->is_paused = false;
-    download->received = blob.offset = upload_size(download->upload);
+    download->received = blob.offset;
     download->is_sourcing = true;
     periodic_begin(&download->downloads->job);
-    source_start(&download->source, download->downloads, &blob, download->is_direct, &events);
+    source_start(&download->source, download->downloads, &blob, &demand, &events);
+}
+
+static void use_repository(struct download *download, const struct follower *follower)
+{
+    PRE(!download->is_sourcing && !download->is_recording);
+    free(download->repository);
+    download->repository = memory_string(follower->repository);
+}
+
+/* The origin may have deleted the repository, or refuse it, while another one has the same blob.
+ * False: no follower has another. */
+static bool use_next_repository(struct download *download)
+{
+    const struct follower *next = NULL;
+
+    LIST_FOR_EACH (item, &download->followers) {
+        struct follower *follower = container_of(item, struct follower, link);
+
+        follower->is_tried |= strcmp(follower->repository, download->repository) == 0;
+        next = next == NULL && !follower->is_tried ? follower : next;
+    }
+    if (next == NULL || ++download->n_repositories >= REPOSITORIES_MAX) {
+        return false;
+    }
+    use_repository(download, next);
+    return true;
 }
 
 /* --- steps ------------------------------------------------------------------------------------ */
@@ -385,28 +454,28 @@ static void begin(struct download *download)
 /* The source ended before the content was complete. */
 static void handle_broken_source(struct download *download)
 {
-    if (download->source_error == ERROR_CANCELED && !download->is_closing) {
-        if (download->followers > 0) { /* A follower has just joined. */
+    enum error error = download->source_error;
+
+    if (download->is_closing) {
+        end_closing(download);
+    } else if (error == ERROR_CANCELED && list_is_empty(&download->followers)) {
+        download->state = DOWNLOAD_RESTING;
+    } else if (error == ERROR_CANCELED) { /* A follower has joined, or reads again. */
+        if (!is_full(download)) {
             begin(download);
-        } else {
-            download->state = DOWNLOAD_RESTING;
         }
-        return;
-    }
-    if (download->source_error == ERROR_DIGEST) { /* The downloading member found a wrong digest. */
+    } else if (error == ERROR_DIGEST) { /* The downloading member found a wrong digest. */
         wrong_note(&download->downloads->wrong, &download->digest, clock_monotonic_ms());
         drop_growing_file(download, ERROR_DIGEST, &download->why);
         end_download(download);
-        return;
-    }
-    drop_growing_file(download,
-                      download->source_error == ERROR_BLOB_UNKNOWN ? ERROR_BLOB_UNKNOWN
-                                                                   : ERROR_UNAVAILABLE,
-                      &download->why);
-    if (download->is_closing || download->is_passing || upload_size(download->upload) == 0) {
-        end_download(download);
+    } else if (use_next_repository(download)) {
+        begin(download);
     } else {
+        drop_growing_file(download, error, &download->why);
         download->state = DOWNLOAD_RESTING; /* The next client resumes it. */
+        if (download->is_passing || upload_size(download->upload) == 0) {
+            end_download(download);
+        }
     }
 }
 
@@ -427,9 +496,9 @@ static void download_next(struct download *download)
     } else if (download->is_sourcing) {
         resume(download);
     } else if (download->disk_error != OK) {
-        drop_growing_file(download, ERROR_IO, &download->why); /* Another member may succeed. */
+        drop_growing_file(download, download->disk_error, &download->why);
         end_download(download);
-    } else if (upload_size(download->upload) == download->size) {
+    } else if (upload_size(download->upload) == download->end) {
         finish_download(download);
     } else {
         handle_broken_source(download);
@@ -439,41 +508,78 @@ static void download_next(struct download *download)
 /* --- for downloads.c -------------------------------------------------------------------------- */
 
 struct download *download_make(struct downloads *downloads, const struct follower *follower,
-                               bool is_passing)
+                               const struct room *room)
 {
     struct download *download = memory_zero(sizeof *download);
 
     PRE(follower->size > 0);
     list_init(&download->link);
-    download->downloads = downloads;
-    download->repository = memory_string(follower->repository);
-    download->digest = follower->digest;
-    download->size = follower->size;
-    download->is_passing = is_passing;
-    download->first = follower->need == FOLLOW_EXCERPT ? follower->offset : 0;
+    list_init(&download->followers);
     piece_queue_init(&download->pending);
-    download->is_direct = follower->is_direct;
-    download->is_needed = follower->need == FOLLOW_COPY;
-    begin(download);
+    download->downloads = downloads;
+    download->state = DOWNLOAD_RESTING;
+    download->digest = follower->digest;
+    download->size = download->end = follower->size;
+    download->transit = room->transit;
+    download->is_passing = room->kind == ROOM_MEMORY;
+    download->is_excerpt = follower->need == FOLLOW_EXCERPT;
+    if (download->is_passing) {
+        download->first = follower->offset;
+        download->end = follower->end;
+    }
+    download->upload = download->is_passing ? upload_create_in_memory(download->first)
+                                            : upload_create(blobs_of(download));
+    upload_expect(download->upload, download->digest.algorithm);
+    if (room->kind != ROOM_DISK) {
+        upload_expect_discard(download->upload);
+    }
     return download;
 }
 
-void download_join(struct download *download, const struct follower *follower)
+/* After a failure, the part that is here stays unreadable until more arrives. If the source fails
+ * again, its clients then get the reason instead of a part. */
+static void run(struct download *download)
 {
-    download->is_direct |= follower->is_direct;
+    if (download->growing == NULL) {
+        download->growing = growing_file_create(download->end);
+        growing_file_consume(download->growing, download->first);
+    }
+    download->begun_ms = download->moved_ms = clock_monotonic_ms();
+    download->n_repositories = 0;
+    begin(download);
+}
+
+void download_join(struct download *download, struct follower *follower)
+{
+    list_append(&download->followers, &follower->link);
     download->is_needed |= follower->need == FOLLOW_COPY;
     if (download->state == DOWNLOAD_RESTING) {
-        begin(download);
+        use_repository(download, follower);
+        run(download);
     } else if (download->state == DOWNLOAD_COMPLETE) {
+        use_repository(download, follower); /* The first one may have no manifest for it. */
         reconsider(download);
-    } else if (follower->is_direct && download->is_sourcing) {
-        source_go_upstream(&download->source);
+    } else if (download->is_sourcing) {
+        add_demand(&download->source.demand, follower);
+        if (follower->is_direct) {
+            source_go_upstream(&download->source);
+        }
+    }
+}
+
+void download_leave(struct download *download, struct follower *follower)
+{
+    list_remove(&follower->link);
+    download->idle_ms = clock_monotonic_ms();
+    if (download->is_passing) {
+        download_end(download);
     }
 }
 
 void download_consumed(struct download *download)
 {
     PRE(download->is_passing);
+    download->moved_ms = clock_monotonic_ms();
     download_next(download);
 }
 
@@ -490,15 +596,27 @@ void download_end(struct download *download)
     if (download->is_sourcing) {
         source_cancel(&download->source);
     } else if (download_is_idle(download)) {
-        drop_growing_file(download, ERROR_UNAVAILABLE, &(struct reason){"this node is stopping"});
-        end_download(download);
+        end_closing(download);
     }
+}
+
+void download_abandon(struct download *download)
+{
+    PRE(download_is_stalled(download));
+    growing_file_discard(
+        download->growing, ERROR_IO,
+        &(struct reason){"it stopped reading, and other clients needed its memory"});
+    download_end(download);
 }
 
 void download_tick(struct download *download)
 {
     uint64_t now = clock_monotonic_ms();
 
+    if (download->is_sourcing) {
+        transfer_rate_add(&download->rate, now, download->received);
+        source_tick(&download->source);
+    }
     if (download->growing != NULL && now - download->stirred_ms >= STIR_MS) {
         download->stirred_ms = now;
         growing_file_notify(download->growing);
@@ -529,7 +647,8 @@ void download_free(struct download *download)
 
 uint64_t download_room(const struct download *download)
 {
-    bool is_growing = !download->is_passing && download->state == DOWNLOAD_RUNNING;
+    bool is_growing = !download->is_passing && download->transit.size == 0 &&
+                      download->state == DOWNLOAD_RUNNING;
 
     return is_growing ? download->size - download->received : 0;
 }
@@ -537,11 +656,45 @@ uint64_t download_room(const struct download *download)
 bool download_is_first_hand(const struct download *download)
 {
     return download->received == download->size ||
-           (download->is_sourcing && download->source.is_upstream);
+           (download->is_sourcing && download->source.state == SOURCE_AT_ORIGIN);
 }
 
 bool download_is_worth_its_end(const struct download *download)
 {
     return !download->is_passing && (download->is_needed || download->size <= WORTH_SIZE ||
                                      download->received >= download->size / 2);
+}
+
+bool download_is_stalled(const struct download *download)
+{
+    uint64_t readable;
+
+    if (!download->is_passing || download->is_writing || download->growing == NULL ||
+        clock_monotonic_ms() - download->moved_ms < STALLED_MS) {
+        return false;
+    }
+    return growing_file_poll(download->growing, &readable, NULL) == OK &&
+           readable > growing_file_consumed(download->growing);
+}
+
+uint64_t download_patience_ms(const struct download *download)
+{
+    return download->is_passing ? 0 : download->begun_ms + PATIENCE_MS;
+}
+
+bool download_needs_excerpt(const struct download *download, const struct follower *follower)
+{
+    uint64_t now = clock_monotonic_ms();
+    uint64_t soon = download->received + transfer_rate_of(&download->rate, now) * EXCERPT_FAR_S;
+
+    if (now < download_patience_ms(download) ||
+        download->excerpt_bytes >= download->size / EXCERPT_PART) {
+        return false;
+    }
+    return follower->end - follower->offset <= EXCERPT_SMALL_SIZE || follower->offset > soon;
+}
+
+enum error download_check_relied_on(const struct download *download, struct reason *why)
+{
+    return download->is_sourcing ? source_check_relied_on(&download->source, why) : OK;
 }

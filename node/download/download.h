@@ -5,7 +5,9 @@
 #include "base/error.h"
 #include "base/list.h"
 #include "base/piece.h"
+#include "node/content/transfer_rate.h"
 #include "node/download/source.h"
+#include "store/blobs/transit.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -15,11 +17,12 @@
 struct downloads;
 struct follower;
 struct growing_file;
+struct room;
 struct upload;
 
 enum download_state {
     DOWNLOAD_RUNNING,   /* Bytes arrive, or are being written. */
-    DOWNLOAD_RESTING,   /* Stopped before the end: resumed when a client joins. */
+    DOWNLOAD_RESTING,   /* Not begun, or stopped before the end: runs when a client joins. */
     DOWNLOAD_COMPLETE,  /* Complete and right, but belongs to other members. */
     DOWNLOAD_RECORDING, /* A blob of this node that the log does not know yet. */
     DOWNLOAD_OVER,      /* Only needed by its followers. */
@@ -29,22 +32,26 @@ struct download {
     struct list link;
     struct downloads *downloads;
     enum download_state state;
-    char *repository;
+    char *repository; /* The one in which the origin is asked. */
     struct digest digest;
     uint64_t size;
     struct growing_file *growing; /* NULL: the last one failed, with error and why. */
     enum error error;
     struct reason why;
-    unsigned followers;
+    struct list followers;
     uint64_t idle_ms; /* Since when it has had no followers. */
     bool is_passing;  /* Through memory to one client. */
-    uint64_t first;   /* The offset of an excerpt's first byte; 0 for the whole blob. */
+    bool is_excerpt;
+    uint64_t first, end;    /* Its part of the blob. Only a passing download may lack bytes. */
+    uint64_t moved_ms;      /* When the client of a passing download last got or read bytes. */
+    struct transit transit; /* Its share, if it has a transit file. */
+    uint64_t excerpt_bytes; /* The size of all excerpts that were made beside it. */
     /* For the origin. */
     bool is_from_upstream; /* This node asked the origin for some of it. */
     uint64_t as_of_ms;     /* copy_time_begin() from before it was stored. */
     uint64_t complete_ms;  /* Since when it has been complete, but not stored. */
     /* Private. */
-    bool is_closing, is_direct;
+    bool is_closing;
     bool is_needed;  /* A follower has asked for FOLLOW_COPY. */
     bool is_relayed; /* Some bytes came from a member. */
     struct upload *upload;
@@ -53,21 +60,26 @@ struct download {
     struct piece *filling;
     bool is_sourcing, is_writing, is_recording, is_paused;
     enum error disk_error, source_error;
-    uint64_t received, record_ms, stored_ms, stirred_ms;
+    unsigned n_repositories; /* Those that have failed since it began to run. */
+    struct transfer_rate rate;
+    uint64_t received, begun_ms, record_ms, stored_ms, stirred_ms;
 };
 
-/* Starts at once, for its first client. If it fails immediately, growing is NULL, and why has the
- * reason. */
+/* Returns a resting download for this follower, who must join it next. Takes the room. */
 struct download *download_make(struct downloads *downloads, const struct follower *follower,
-                               bool is_passing);
-/* A client joins: resume the download if it rests. */
-void download_join(struct download *download, const struct follower *follower);
+                               const struct room *room);
+/* Adds the follower, and runs the download if it rests. If that fails immediately, growing is NULL,
+ * and the follower must leave. */
+void download_join(struct download *download, struct follower *follower);
+void download_leave(struct download *download, struct follower *follower);
 /* The client of a passing download has read more (growing_file_consume()): fetch more. */
 void download_consumed(struct download *download);
-/* Stop, and keep the part received so far. */
+/* Stop, and keep the part received so far. A passing download goes on when its client reads. */
 void download_rest(struct download *download);
 /* End it: the state becomes DOWNLOAD_OVER once all operations have ended. */
 void download_end(struct download *download);
+/* End a stalled download, and free its memory at once. Its client is disconnected. */
+void download_abandon(struct download *download);
 /* Call every DOWNLOADS_TICK_MS. */
 void download_tick(struct download *download);
 /* No operation is running: it may be freed. */
@@ -79,5 +91,13 @@ uint64_t download_room(const struct download *download);
 bool download_is_first_hand(const struct download *download);
 /* True if enough has arrived to fetch the rest even without a client. */
 bool download_is_worth_its_end(const struct download *download);
+/* True if it passes through memory, and its client has not read the waiting bytes for a while. */
+bool download_is_stalled(const struct download *download);
+/* See patience_ms in struct follower. */
+uint64_t download_patience_ms(const struct download *download);
+/* True if the follower's range would wait so long that it is worth a request of its own. */
+bool download_needs_excerpt(const struct download *download, const struct follower *follower);
+/* May another member rely on it? ERROR_IO: this node has failed at the origin. */
+enum error download_check_relied_on(const struct download *download, struct reason *why) MUST_USE;
 
 #endif

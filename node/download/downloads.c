@@ -12,18 +12,17 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/list.h"
+#include "base/log.h"
 #include "base/mailbox.h"
 #include "base/memory.h"
-#include "node/content/content.h"
-#include "node/content/uploads.h"
 #include "node/core/control/periodic.h"
 #include "node/core/worker.h"
 #include "node/download/download.h"
 #include "node/download/growing_file.h"
 #include "node/download/origin.h"
 #include "node/download/private.h"
+#include "node/download/room.h"
 #include "node/download/wrong.h"
-#include "store/blobs/blob_store.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -34,15 +33,12 @@
 #define RESTS_MS    (10u * 60 * 1000)
 #define COMPLETE_MS 60000u
 #define UNKEPT_MS   3000u /* Instead of these, for an origin whose blobs are never stored. */
-/* Limits the memory that slow clients can hold in downloads that pass through. */
-#define PASSING_MAX  256u
-#define EXCERPTS_MAX 16u /* More would take the origin's bandwidth from the shared downloads. */
 
 /* --- the table -------------------------------------------------------------------------------- */
 
 static void reap(struct downloads *downloads, struct download *download)
 {
-    if (download->state == DOWNLOAD_OVER && download->followers == 0 &&
+    if (download->state == DOWNLOAD_OVER && list_is_empty(&download->followers) &&
         download_is_idle(download)) {
         download_free(download);
         atomic_fetch_sub(&downloads->n_items, 1);
@@ -75,56 +71,17 @@ static struct download *find(const struct downloads *downloads, const struct fol
     return NULL;
 }
 
-/* Would this much more, and the rest of the running downloads, leave room for uploads? */
-static bool has_room(struct downloads *downloads, uint64_t size)
+static bool is_quiet(const struct downloads *downloads)
 {
-    uint64_t wanted = size + UPLOADS_ROOM(downloads->free_min);
-
-    LIST_FOR_EACH (item, &downloads->items) {
-        wanted += download_room(container_of(item, struct download, link));
-    }
-    return blob_store_has_room(downloads->home->content->blobs, downloads->free_min, wanted,
-                               NULL) == OK;
+    return list_is_empty(&downloads->items) && list_is_empty(&downloads->waiting);
 }
 
-static bool may_pass(const struct downloads *downloads, const struct follower *follower)
+/* Call before one of the lists gets an item. */
+static void wake(struct downloads *downloads)
 {
-    size_t n = 0, n_excerpts = 0;
-
-    LIST_FOR_EACH (item, &downloads->items) {
-        n += container_of(item, struct download, link)->is_passing;
-        n_excerpts += container_of(item, struct download, link)->first > 0;
-    }
-    return follower->need == FOLLOW_EXCERPT ? n_excerpts < EXCERPTS_MAX : n < PASSING_MAX;
-}
-
-/* NULL: the disk has no room, and the content cannot pass through. */
-static struct download *make(struct downloads *downloads, const struct follower *follower)
-{
-    bool is_excerpt = follower->need == FOLLOW_EXCERPT;
-    bool is_passing = (is_excerpt || follower->need == FOLLOW_PASSING) &&
-                      may_pass(downloads, follower);
-    struct download *download;
-
-    if (is_excerpt && !is_passing) {
-        return NULL;
-    }
-    if (!is_passing && !has_room(downloads, follower->size)) {
-        if (downloads->origin->want_room != NULL) {
-            downloads->origin->want_room(downloads->data, &follower->digest, follower->size);
-        }
-        if (follower->need != FOLLOW_BYTES || !may_pass(downloads, follower)) {
-            return NULL;
-        }
-        is_passing = true;
-    }
-    if (list_is_empty(&downloads->items)) {
+    if (is_quiet(downloads)) {
         periodic_every(&downloads->job, DOWNLOADS_TICK_MS);
     }
-    download = download_make(downloads, follower, is_passing);
-    list_append(&downloads->items, &download->link);
-    atomic_fetch_add(&downloads->n_items, 1);
-    return download;
 }
 
 /* --- followers -------------------------------------------------------------------------------- */
@@ -142,68 +99,126 @@ static void answer(struct follower *follower)
     mailbox_post(&follower->worker->mailbox, &follower->task);
 }
 
-static void refuse(struct follower *follower, enum error error, unsigned retry_s, const char *text)
+/* follower->why is set. */
+static void refuse(struct follower *follower, enum error error, unsigned retry_s)
 {
-    follower->error = fail(&follower->why, error, "%s", text);
+    follower->error = error;
     follower->retry_s = retry_s;
     answer(follower);
 }
 
 static void connect_to(struct follower *follower, struct download *download)
 {
+    download_join(download, follower);
+    if (download->growing == NULL) {
+        download_leave(download, follower);
+        follower->why = download->why;
+        refuse(follower, download->error, DOWNLOAD_RETRY_S);
+        reap(download->downloads, download);
+        return;
+    }
     follower->download = download;
     follower->growing = download->growing;
     follower->is_passing = download->is_passing;
+    follower->patience_ms = download_patience_ms(download);
     growing_file_hold(download->growing);
-    if (download->is_passing) {
-        growing_file_consume(download->growing, follower->offset); /* It skips the bytes before. */
-    }
-    download->followers++;
     atomic_fetch_add(&follower->downloads->n_followers, 1);
     answer(follower);
 }
 
-static void join_run(struct task *task)
+/* Makes a download for the follower, or lets it wait for room. shared: the download of the whole
+ * blob if the follower asks for an excerpt, or else NULL. */
+static void make(struct follower *follower, struct download *shared)
 {
-    struct follower *follower = container_of(task, struct follower, task);
     struct downloads *downloads = follower->downloads;
+    struct room room = {.kind = ROOM_NONE};
     struct download *download;
 
+    if (downloads->n_items < downloads->items_max) {
+        room = room_find(downloads, follower);
+    }
+    if (room.kind == ROOM_NONE) {
+        refuse(follower, room_fail(downloads, &follower->why), DOWNLOAD_RETRY_S);
+        return;
+    }
+    wake(downloads);
+    if (room.kind == ROOM_LATER) {
+        list_append(&downloads->waiting, &follower->link);
+        return;
+    }
+    if (shared != NULL) {
+        shared->excerpt_bytes += follower->end - follower->offset;
+    }
+    download = download_make(downloads, follower, &room);
+    list_append(&downloads->items, &download->link);
+    atomic_fetch_add(&downloads->n_items, 1);
+    connect_to(follower, download);
+}
+
+/* May the follower join this download, or start one if that is NULL? */
+static enum error check(const struct follower *follower, const struct download *download,
+                        struct reason *why)
+{
+    if (follower->only_held && (download == NULL || !download_is_first_hand(download))) {
+        return fail(why, ERROR_BLOB_UNKNOWN, "this node does not have the blob");
+    }
+    if (follower->need == FOLLOW_EXCERPT) {
+        return download != NULL && download_needs_excerpt(download, follower)
+                   ? OK
+                   : fail(why, ERROR_BUSY, "the range must wait for the download");
+    }
+    if (download == NULL) {
+        return OK;
+    }
+    if (follower->need == FOLLOW_COPY && download->transit.size > 0) {
+        return room_check(follower->downloads, follower->size, why);
+    }
+    return follower->is_direct ? download_check_relied_on(download, why) : OK;
+}
+
+static void admit(struct follower *follower)
+{
+    struct downloads *downloads = follower->downloads;
+    struct download *download = find(downloads, follower);
+    enum error error;
+
     if (periodic_is_closing(&downloads->job)) {
-        refuse(follower, ERROR_UNAVAILABLE, 1, "this node is stopping: try another node");
+        refuse(follower, fail(&follower->why, ERROR_IO, "this node is stopping: try another node"),
+               1);
         return;
     }
     if (!wrong_allows(&downloads->wrong, &follower->digest, follower->offset,
                       clock_monotonic_ms())) {
-        struct reason why;
-
-        fail(&why, ERROR_DIGEST,
+        fail(&follower->why, ERROR_DIGEST,
              "the %s sent the wrong content for this digest: start the download again",
              downloads->origin->noun);
-        refuse(follower, ERROR_DIGEST, WRONG_MS / 1000, why.text);
+        refuse(follower, ERROR_DIGEST, WRONG_MS / 1000);
         return;
     }
-    download = follower->need == FOLLOW_EXCERPT ? NULL : find(downloads, follower);
-    if (follower->only_held && (download == NULL || !download_is_first_hand(download))) {
-        refuse(follower, ERROR_BLOB_UNKNOWN, 0, "this node does not have the blob");
-        return;
-    }
-    if (download == NULL) {
-        download = downloads->n_items < downloads->items_max ? make(downloads, follower) : NULL;
+    error = check(follower, download, &follower->why);
+    if (error != OK) {
+        refuse(follower, error, DOWNLOAD_RETRY_S);
+    } else if (download == NULL || follower->need == FOLLOW_EXCERPT) {
+        make(follower, download);
     } else {
-        download_join(download, follower);
+        connect_to(follower, download);
     }
-    if (download == NULL) {
-        refuse(follower, ERROR_UNAVAILABLE, DOWNLOAD_RETRY_S,
-               "this node's disk has no room for the blob");
-        return;
+}
+
+static void admit_waiting(struct downloads *downloads)
+{
+    struct list waiting;
+
+    list_move(&downloads->waiting, &waiting);
+    LIST_FOR_EACH (item, &waiting) {
+        list_remove(item);
+        admit(container_of(item, struct follower, link));
     }
-    if (download->growing == NULL) {
-        refuse(follower, download->error, DOWNLOAD_RETRY_S, download->why.text);
-        reap(downloads, download);
-        return;
-    }
-    connect_to(follower, download);
+}
+
+static void join_run(struct task *task)
+{
+    admit(container_of(task, struct follower, task));
 }
 
 void follower_join(struct downloads *downloads, struct worker *worker,
@@ -212,7 +227,7 @@ void follower_join(struct downloads *downloads, struct worker *worker,
 {
     struct follower *follower = memory_zero(sizeof *follower);
 
-    PRE(options->offset < options->size);
+    PRE(options->offset < options->size && options->length <= options->size - options->offset);
     follower->data = data;
     follower->downloads = downloads;
     follower->worker = worker;
@@ -221,6 +236,10 @@ void follower_join(struct downloads *downloads, struct worker *worker,
     follower->digest = options->digest;
     follower->size = options->size;
     follower->offset = options->offset;
+    follower->end = options->length > 0 ? options->offset + options->length : options->size;
+    follower->joined_ms = clock_monotonic_ms();
+    follower->client = options->client;
+    list_init(&follower->link);
     follower->is_direct = options->is_direct;
     follower->only_held = options->only_held;
     follower->cb = cb;
@@ -259,12 +278,7 @@ static void leave_run(struct task *task)
         atomic_fetch_sub(&follower->downloads->n_followers, 1);
     }
     if (download != NULL && !follower->downloads->is_closed) {
-        CHECK(download->followers > 0);
-        download->followers--;
-        download->idle_ms = clock_monotonic_ms();
-        if (download->is_passing) {
-            download_end(download);
-        }
+        download_leave(download, follower);
         reap(follower->downloads, download);
     }
     free(follower->repository);
@@ -297,18 +311,20 @@ static void tick(struct periodic *job)
 {
     struct downloads *downloads = container_of(job, struct downloads, job);
     uint64_t now = clock_monotonic_ms();
-    bool is_full = !list_is_empty(&downloads->items) && !has_room(downloads, 0);
+    bool is_full = room_check(downloads, 0, NULL) != OK;
 
+    room_tick(downloads);
     LIST_FOR_EACH (item, &downloads->items) {
         struct download *download = container_of(item, struct download, link);
 
         download_tick(download);
-        if (download->followers == 0) {
-            poll_idle(download, now - download->idle_ms, is_full);
+        if (list_is_empty(&download->followers)) {
+            poll_idle(download, now - download->idle_ms, is_full && download->transit.size == 0);
         }
         reap(downloads, download);
     }
-    if (list_is_empty(&downloads->items)) {
+    admit_waiting(downloads);
+    if (is_quiet(downloads)) {
         periodic_pause(job);
     }
 }
@@ -337,6 +353,7 @@ struct downloads *downloads_open(struct worker *home, const struct origin *origi
     downloads->items_max = items_max;
     downloads->opened_ms = clock_monotonic_ms();
     list_init(&downloads->items);
+    list_init(&downloads->waiting);
     periodic_init(&downloads->job, &home->loop, tick, closed);
     return downloads;
 }
@@ -348,6 +365,7 @@ void downloads_close(struct downloads *downloads, void (*closed_cb)(void *data),
     LIST_FOR_EACH (item, &downloads->items) {
         download_end(container_of(item, struct download, link));
     }
+    admit_waiting(downloads); /* Refuses them. */
     periodic_end(&downloads->job);
 }
 

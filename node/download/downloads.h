@@ -4,6 +4,8 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/list.h"
+#include "base/log.h"
 #include "base/mailbox.h"
 
 #include <stdatomic.h>
@@ -16,8 +18,8 @@
  * stores the blob if the origin's is_kept() agrees.
  *
  * A download without clients continues if it is small or half done. Otherwise it stops after a
- * while, and its file is kept for clients that return. If the disk is full, each client gets a
- * separate download that passes through a buffer in memory. */
+ * while, and its file is kept for clients that return. If there is no room for a file
+ * (node/download/room.h), each client gets a separate download that passes through memory. */
 
 struct download;
 struct downloads;
@@ -34,25 +36,32 @@ enum follow_need {
     /* The bytes, from a file if the disk has space and otherwise through memory. */
     FOLLOW_BYTES,
     FOLLOW_PASSING, /* The bytes through memory. */
-    FOLLOW_SHARED,  /* The bytes from a file, while it grows. */
-    FOLLOW_FILE,    /* A file with the whole blob. */
-    FOLLOW_COPY,    /* A stored blob on this node, even if the follower leaves early. */
-    FOLLOW_EXCERPT, /* Always a new download through memory, from the offset on, and unverified. */
+    /* The bytes from a file, while it grows. If this node should store it, the disk has room. */
+    FOLLOW_SHARED,
+    FOLLOW_FILE, /* A file with the whole blob. */
+    FOLLOW_COPY, /* A stored blob on this node, even if the follower leaves early. */
+    /* A range that a running download would reach too late. If that is worth its cost, the range
+     * gets its own download through memory, which is not verified. */
+    FOLLOW_EXCERPT,
 };
 
 /* A client that follows a download. */
 struct follower {
     void *data; /* For the caller's use. */
     /* With OK, growing provides the content. ERROR_DIGEST means that the client has received
-     * wrong bytes and must start again. The other errors are ERROR_BLOB_UNKNOWN and
-     * ERROR_UNAVAILABLE. why is the message for the client. */
+     * wrong bytes and must start again. ERROR_BLOB_UNKNOWN and ERROR_UNAVAILABLE hold for the
+     * whole cluster, and ERROR_IO and ERROR_FULL only for this node. why is for the client. */
     enum error error;
     struct reason why;
     unsigned retry_s;
     struct growing_file *growing; /* Valid until follower_leave(). */
     /* The content passes through memory, so call follower_consume() after reading. */
     bool is_passing;
-    /* Private. */
+    /* Until this time of clock_monotonic_ms(), a range should wait for the whole to be verified. */
+    uint64_t patience_ms;
+    /* For node/download/ and the origins. */
+    struct list link; /* In its download, or among those that wait for room. */
+    struct log_origin client;
     struct task task, consume_task;
     atomic_bool is_consume_posted;
     struct downloads *downloads;
@@ -60,8 +69,9 @@ struct follower {
     enum follow_need need;
     char *repository;
     struct digest digest;
-    uint64_t size, offset;
+    uint64_t size, offset, end, joined_ms;
     bool is_direct, only_held;
+    bool is_tried; /* The download has failed with its repository. */
     struct download *download;
     void (*cb)(struct follower *follower);
 };
@@ -72,15 +82,18 @@ struct follower_options {
     struct digest digest;
     uint64_t size;   /* In bytes and at least 1, from a manifest that refers to the blob. */
     uint64_t offset; /* The first byte that the client needs. */
+    uint64_t length; /* The number of bytes that it needs; 0: all from offset on. */
     enum follow_need need;
     bool is_direct; /* Another member relies on this one to download it. */
     /* Set for another member that only wants content that this member has, or is already
      * receiving from the origin. For other content, the error is ERROR_BLOB_UNKNOWN. */
     bool only_held;
+    /* The request that waits, if any. A stopping member finishes only transfers that have one. */
+    struct log_origin client;
 };
 
 /* Starts to follow a download. Any worker may call this. cb runs on that worker's loop, never
- * before this function returns. */
+ * before this function returns, and up to 25 seconds later if the download must wait for room. */
 void follower_join(struct downloads *downloads, struct worker *worker,
                    const struct follower_options *options, void *data,
                    void (*cb)(struct follower *follower));

@@ -9,6 +9,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
@@ -26,7 +27,7 @@
 
 /* Memory used by a client that does not read. Data that the kernel accepts at once needs none. */
 #define READ_SIZE (128u * 1024)
-/* A range that begins so far ahead of the download gets an excerpt, after waiting for so long. */
+/* A range that begins so far ahead of the download asks for an excerpt, at this interval. */
 #define AHEAD_SIZE ((uint64_t)4 * 1024 * 1024)
 #define AHEAD_MS   1000
 
@@ -36,6 +37,7 @@ struct follow {
     struct downloads *downloads;
     struct follow_options options;
     char *repository;
+    struct log_origin client;
     uint64_t offset, end; /* offset: of the next byte to read. */
     uint64_t excerpt_ms;  /* When to ask for an excerpt (uv_now()); UINT64_MAX: never. */
     bool has_begun, is_second, is_excerpt;
@@ -85,7 +87,7 @@ static void follow_fail(struct follow *follow, enum error error, const struct re
     } else if (follow->options.over != NULL) {
         follow_over(follow, follow->follower->error != OK ? ERROR_BUSY : error, why);
         return;
-    } else if (error == ERROR_BLOB_UNKNOWN ||
+    } else if (error == ERROR_BLOB_UNKNOWN || error == ERROR_FULL ||
                (follow->options.is_direct && (error == ERROR_DIGEST || error == ERROR_IO))) {
         exchange_fail(follow->exchange, error, why);
     } else {
@@ -210,14 +212,30 @@ static void excerpt_cb(struct follower *excerpt)
     follow_next(follow);
 }
 
+/* Must the digest of the whole be checked before the first byte is sent? A client cannot check a
+ * range, but a member checks the whole itself. */
+static bool waits_for_digest(const struct follow *follow)
+{
+    const struct follow_options *options = &follow->options;
+
+    if (options->need == FOLLOW_FILE) {
+        return true;
+    }
+    return options->range.length < options->size && !options->is_direct && !follow->has_begun &&
+           clock_monotonic_ms() < follow->follower->patience_ms;
+}
+
 static void follow_next(struct follow *follow)
 {
     struct growing_file *growing = follow->follower->growing;
-    uint64_t readable, before = follow->options.need == FOLLOW_FILE ? follow->options.size - 1 : 0;
+    uint64_t readable, before = waits_for_digest(follow) ? follow->options.size - 1 : 0;
     struct reason why;
     enum error error = growing_file_poll(growing, &readable, &why);
 
     if (exchange_is_gone(follow->exchange)) {
+        follow_over(follow, OK, NULL);
+    } else if (follow->offset == follow->end) {
+        exchange_end(follow->exchange);
         follow_over(follow, OK, NULL);
     } else if (error != OK) {
         if (!join_again(follow, error)) {
@@ -227,12 +245,9 @@ static void follow_next(struct follow *follow)
         growing_file_wait(growing, &follow->reader, before, &follow->worker->mailbox, reader_cb);
     } else if (!follow->has_begun && !begin(follow)) {
         follow_over(follow, OK, NULL);
-    } else if (follow->offset == follow->end) {
-        exchange_end(follow->exchange);
-        follow_over(follow, OK, NULL);
     } else if (exchange_queued(follow->exchange) > 0) {
         exchange_on_drained(follow->exchange, drained_cb);
-    } else if (readable + AHEAD_SIZE < follow->offset &&
+    } else if (readable + AHEAD_SIZE < follow->offset && !follow->follower->is_passing &&
                uv_now(&follow->worker->loop) >= follow->excerpt_ms) {
         join(follow, FOLLOW_EXCERPT, excerpt_cb);
     } else if (readable <= follow->offset) {
@@ -266,10 +281,13 @@ static void joined_cb(struct follower *follower)
 static void join(struct follow *follow, enum follow_need need,
                  void (*cb)(struct follower *follower))
 {
+    uint64_t offset = need == FOLLOW_FILE ? 0 : follow->offset;
     const struct follower_options options = {.repository = bytes_of_string(follow->repository),
                                              .digest = follow->options.digest,
                                              .size = follow->options.size,
-                                             .offset = need == FOLLOW_FILE ? 0 : follow->offset,
+                                             .offset = offset,
+                                             .length = follow->end - offset,
+                                             .client = follow->client,
                                              .need = need,
                                              .is_direct = follow->options.is_direct,
                                              .only_held = follow->options.only_held};
@@ -282,7 +300,7 @@ void follow_start(struct downloads *downloads, struct exchange *exchange,
 {
     struct follow *follow = memory_zero(sizeof *follow);
 
-    PRE(options->size > 0 && options->range.first + options->range.length <= options->size);
+    PRE(options->range.length > 0 && options->range.first + options->range.length <= options->size);
     follow->downloads = downloads;
     follow->options = *options;
     follow->exchange = exchange;
@@ -290,7 +308,8 @@ void follow_start(struct downloads *downloads, struct exchange *exchange,
     follow->repository = memory_string(options->repository);
     follow->offset = options->range.first;
     follow->end = options->range.first + options->range.length;
-    follow->excerpt_ms = options->only_held ? UINT64_MAX : uv_now(&follow->worker->loop) + AHEAD_MS;
+    follow->client = log_origin();
+    follow->excerpt_ms = options->only_held ? UINT64_MAX : 0;
     follow->reader.is_stirred = true; /* The client may disconnect while no data arrives. */
     exchange_hold(exchange);
     exchange_set_data(exchange, follow, NULL);

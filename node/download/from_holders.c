@@ -7,7 +7,6 @@
 #include "node/content/content.h"
 #include "node/content/holder_read.h"
 #include "node/core/control/control.h"
-#include "node/core/peers/request.h"
 #include "node/core/worker.h"
 #include "node/download/follow.h"
 #include "node/download/private.h"
@@ -27,8 +26,6 @@ static void piece_cb(struct holder_read *read, struct bytes piece)
 
     if (source != NULL) {
         source_take(source, piece);
-    } else {
-        peer_cancel(&read->request);
     }
 }
 
@@ -53,7 +50,7 @@ static void ask(struct source *source)
     request->read = (struct holder_read){
         .peers = home->peers,
         .digest = source->digest,
-        .range = {source->offset, source->size - source->offset, source->offset > 0},
+        .range = {source->offset, source->end - source->offset, source_is_partial(source)},
         .piece = piece_cb,
         .done = done_cb};
     catalog_read(home->catalog, &txn);
@@ -77,11 +74,11 @@ static void cancel(struct source *source)
 
     request->source = NULL;
     holder_read_pause(&request->read, false);
-    peer_cancel(&request->read.request);
+    holder_read_cancel(&request->read);
 }
 
 const struct origin holders_origin = {
-    .noun = "holder", .ask = ask, .pause = pause_read, .cancel = cancel};
+    .noun = "holder", .checks_pace = true, .ask = ask, .pause = pause_read, .cancel = cancel};
 
 static void followed_cb(void *answer, enum error error, const struct reason *why)
 {

@@ -184,14 +184,27 @@ void growing_file_notify(struct growing_file *growing)
     uv_mutex_unlock(&growing->lock);
 }
 
-void growing_file_break(struct growing_file *growing, enum error error, const struct reason *why)
+static void break_unless(struct growing_file *growing, bool spares_complete, enum error error,
+                         const struct reason *why)
 {
     PRE(error != OK);
     uv_mutex_lock(&growing->lock);
-    if (growing->error == OK && growing->readable < growing->size) {
+    if (growing->error == OK && !(spares_complete && growing->readable == growing->size)) {
         growing->error = error;
         growing->why = *why;
         growing_file_wake(growing, false);
     }
     uv_mutex_unlock(&growing->lock);
+}
+
+void growing_file_break(struct growing_file *growing, enum error error, const struct reason *why)
+{
+    break_unless(growing, true, error, why);
+}
+
+/* A hole would read as zeros, but a read past the end fails. */
+void growing_file_discard(struct growing_file *growing, enum error error, const struct reason *why)
+{
+    break_unless(growing, false, error, why);
+    CHECK(growing->fd < 0 || ftruncate(growing->fd, 0) == 0);
 }

@@ -67,5 +67,8 @@ void growing_file_advance(struct growing_file *growing, uint64_t readable);
 void growing_file_notify(struct growing_file *growing);
 /* No more data will follow: readers get the error. Does nothing if all of it was readable. */
 void growing_file_break(struct growing_file *growing, enum error error, const struct reason *why);
+/* Frees the bytes of a file in memory, even if all were readable. Readers get the error, and a read
+ * that is in progress fails. Nothing may write to the file any more. */
+void growing_file_discard(struct growing_file *growing, enum error error, const struct reason *why);
 
 #endif

@@ -11,8 +11,9 @@
  * functions are called on the home worker. */
 
 struct catalog_txn;
-struct digest;
 struct download;
+struct downloads;
+struct follower;
 struct source;
 
 typedef void (*origin_record_cb)(void *data, enum error error, const struct reason *why);
@@ -31,8 +32,11 @@ struct origin {
      * with is_tried_by_each. May be NULL. */
     bool (*takes_refusal)(struct source *source, const struct reason *why);
 
-    /* Fetches the bytes from source->offset on. It calls source_take() for each piece, and then
-     * source_end(). */
+    /* If true, the origin itself replaces a connection that crawls (node/content/pace.h). */
+    bool checks_pace;
+
+    /* Fetches the bytes from source->offset up to source->end. It calls source_take() for each
+     * piece, and then source_end(). */
     void (*ask)(struct source *source);
     void (*pause)(struct source *source, bool is_paused);
     /* After this call, the origin must call neither source_take() nor source_end(). */
@@ -47,8 +51,12 @@ struct origin {
     /* Records in the log that the blob is stored. It is retried after ERROR_UNAVAILABLE,
      * ERROR_TIMEOUT and ERROR_BUSY. */
     void (*record)(struct download *download, origin_record_cb cb);
-    /* Called when the disk has no space for a blob. May be NULL. */
-    void (*want_room)(void *data, const struct digest *digest, uint64_t size);
+    /* Before a download begins: returns true if is_kept() will probably agree. NULL: never. */
+    bool (*is_wanted)(struct downloads *downloads, const struct follower *follower);
+    /* Called, perhaps repeatedly, while the disk has no room for a wanted blob. coming: the bytes
+     * that running downloads still need. Returns true if it makes room soon. May be NULL. */
+    bool (*make_room)(struct downloads *downloads, const struct follower *follower,
+                      uint64_t coming);
     /* Called when this node has received all bytes directly from the origin, and they do not
      * match the digest. May be NULL. */
     void (*sent_wrong)(const struct download *download);

@@ -25,9 +25,10 @@ struct downloads {
     void *data; /* The origin's. */
     uint64_t free_min, opened_ms;
     size_t items_max;
-    struct periodic job; /* Ticks only while there are items. */
+    struct periodic job; /* Ticks only while one of the lists has something. */
     struct list items;
-    bool is_closed; /* For followers that leave later. */
+    struct list waiting; /* Followers whose download has no room yet. */
+    bool is_closed;      /* For followers that leave later. */
     struct wrong_digests wrong;
     atomic_uint_fast64_t n_items, n_followers, n_wrong;
 };

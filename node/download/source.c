@@ -1,10 +1,12 @@
 /* A source asks a list of members one after the other, each for the bytes that are still missing:
  *
  *   holders in the log --> the fetch owner, then its substitutes --> after a recent start: the
- *   others, only for what they hold --> this node, which asks the origin
+ *   others, only for what they hold --> this node, which asks the origin --> if that fails without
+ *   an answer, and not only other members wait: the members that were not asked yet
  *
- * One request runs at a time, and the list always ends with this node. The caller owns
- * the source; the event done ends it, exactly once. */
+ * Requests cannot form a circle. A member that is relied on asks the origin, and once it has failed
+ * there, it refuses to be relied on. One request runs at a time. The caller owns the source; the
+ * event done ends it, exactly once. */
 
 #include "node/download/source.h"
 
@@ -50,43 +52,92 @@ static void source_over(struct source *source, enum error error, const struct re
     source->events->done(source, error, why);
 }
 
+static struct peer_name name_of(const struct source *source, uint64_t member)
+{
+    return peers_name(source->downloads->home->peers, member);
+}
+
+void source_skip(struct source *source, size_t size)
+{
+    if (!source->is_paused) {
+        pace_count(&source->pace, clock_monotonic_ms(), size);
+    }
+}
+
 void source_take(struct source *source, struct bytes piece)
 {
     PRE(source->state == SOURCE_AT_MEMBER || source->state == SOURCE_AT_ORIGIN);
-    PRE(piece.size <= source->size - source->offset);
+    PRE(piece.size <= source->end - source->offset);
     if (piece.size > 0) {
+        source_skip(source, piece.size);
         source->offset += piece.size;
         source->events->piece(source, piece);
     }
 }
 
+bool source_is_partial(const struct source *source)
+{
+    return source->end - source->offset < source->size;
+}
+
 /* --- from the origin -------------------------------------------------------------------------- */
+
+static void add_substitutes(struct source *source);
 
 void source_end(struct source *source, enum error error, const struct reason *why)
 {
-    PRE(source->state == SOURCE_AT_ORIGIN && (error != OK || source->offset == source->size));
-    source_over(source, error, why);
+    PRE(source->state == SOURCE_AT_ORIGIN && (error != OK || source->offset == source->end));
+    if (error != ERROR_IO) {
+        source_over(source, error, why);
+        return;
+    }
+    source->trouble = *why;
+    source->state = SOURCE_CHOOSING;
+    source->pace = (struct pace){0};
+    if (source->demand.is_own && !periodic_is_closing(&source->downloads->job)) {
+        add_substitutes(source);
+    }
+    source_next(source);
 }
 
 static void ask_origin(struct source *source)
 {
     source->is_upstream = true;
     source->state = SOURCE_AT_ORIGIN;
-    source->retry_s = DOWNLOAD_RETRY_S;
     source->downloads->origin->ask(source);
+}
+
+/* The cause on this node, and the other nodes that were tried. */
+static enum error explain_trouble(const struct source *source, struct reason *why)
+{
+    struct buffer others;
+
+    buffer_init(&others, sizeof why->text);
+    for (size_t i = 0; i < source->next; i++) {
+        if (i < source->first_held_only || i > source->self) {
+            buffer_print(&others, "%s%s", others.size > 0 ? ", " : "; also tried on ",
+                         name_of(source, source->members[i]).text);
+        }
+    }
+    fail(why, ERROR_IO, "%.380s (on %s%s)", source->trouble.text,
+         name_of(source, source->members[source->self]).text, buffer_string(&others));
+    why->code = source->trouble.code;
+    buffer_release(&others);
+    return ERROR_IO;
 }
 
 /* --- from another member ---------------------------------------------------------------------- */
 
 static bool member_is_sending(const struct source *source)
 {
-    return peer_status(&source->peer) == (source->begun_at > 0 ? 206 : 200);
+    return peer_status(&source->peer) ==
+           (source->end - source->begun_at < source->size ? 206 : 200);
 }
 
 static void member_piece(struct peer_request *request, struct bytes piece)
 {
     struct source *source = container_of(request, struct source, peer);
-    uint64_t left = source->size - source->offset;
+    uint64_t left = source->end - source->offset;
 
     if (source->state != SOURCE_AT_MEMBER) {
         return;
@@ -102,7 +153,7 @@ static void member_piece(struct peer_request *request, struct bytes piece)
 /* True if the member that was asked last should only send content that it has. */
 static bool asks_for_held_only(const struct source *source)
 {
-    return source->next > source->first_held_only;
+    return source->next > source->first_held_only && source->next <= source->self;
 }
 
 /* Read the message and the reason of an error answer (node/http/error.h). */
@@ -163,12 +214,11 @@ static void member_done(struct peer_request *request, enum error error, const st
     source->state = SOURCE_CHOOSING;
     if (state == SOURCE_CANCELING) {
         source_over(source, ERROR_CANCELED, &(struct reason){"canceled"});
-    } else if (source->offset == source->size) {
+    } else if (source->offset == source->end) {
         source_over(source, OK, NULL);
     } else if (state == SOURCE_MOVING) {
         source_next(source);
     } else if (status == 503 && is_refused_for_all(source, &refusal)) {
-        source->retry_s = DOWNLOAD_RETRY_S;
         source_over(source, ERROR_UNAVAILABLE, &refusal);
     } else if (asks_for_held_only(source) &&
                source->offset == source->begun_at) { /* It has nothing. */
@@ -182,13 +232,13 @@ static void member_done(struct peer_request *request, enum error error, const st
         read_refusal(source, &refusal);
         source_over(source, ERROR_DIGEST, &refusal);
     } else if (status == 503 && buffer_status(&source->error_body) == OK) {
-        /* It has asked the origin for the whole cluster. */
+        /* The origin has refused. For trouble of its own, a member has 500 or 507. */
         read_refusal(source, &refusal);
-        source->retry_s = DOWNLOAD_RETRY_S;
         source_over(source, ERROR_UNAVAILABLE, &refusal);
     } else {
+        read_refusal(source, &refusal);
         LOG_INFO("%s: %s did not return a blob: %s", source->repository, peer_name_of(request).text,
-                 error != OK ? why->text : "it sent an unexpected response");
+                 error != OK ? why->text : refusal.text);
         source->next -= may_go_on(source, error);
         source_next(source);
     }
@@ -197,7 +247,7 @@ static void member_done(struct peer_request *request, enum error error, const st
 static void ask_member(struct source *source, uint64_t member)
 {
     static const struct peer_events events = {.piece = member_piece, .done = member_done};
-    char digest[DIGEST_TEXT_MAX], range[40];
+    char digest[DIGEST_TEXT_MAX], range[64];
     struct buffer target;
 
     digest_format(&source->digest, digest);
@@ -213,8 +263,9 @@ static void ask_member(struct source *source, uint64_t member)
     source->state = SOURCE_AT_MEMBER;
     peer_request_init(&source->peer, member, "GET", buffer_string(&target), &events);
     source->peer.idle_ms = MEMBER_IDLE_MS;
-    if (source->offset > 0) {
-        snprintf(range, sizeof range, "bytes=%" PRIu64 "-", source->offset);
+    if (source_is_partial(source)) {
+        snprintf(range, sizeof range, "bytes=%" PRIu64 "-%" PRIu64, source->offset,
+                 source->end - 1);
         peer_request_header(&source->peer, "Range", bytes_of_string(range));
     }
     peer_request_start(source->downloads->home->peers, &source->peer);
@@ -228,15 +279,22 @@ static void ask_member(struct source *source, uint64_t member)
 
 static void source_next(struct source *source)
 {
-    uint64_t member;
+    const struct log_origin before = log_origin();
+    struct reason why;
 
-    PRE(source->state == SOURCE_CHOOSING && source->next < source->n);
-    member = source->members[source->next++];
-    if (member == peers_self(source->downloads->home->peers)) {
+    PRE(source->state == SOURCE_CHOOSING && source->next <= source->n);
+    if (source->next == source->n) {
+        source_over(source, explain_trouble(source, &why), &why);
+        return;
+    }
+    pace_interrupt(&source->pace);
+    log_origin_set(&source->demand.client);
+    if (source->next++ == source->self) {
         ask_origin(source);
     } else {
-        ask_member(source, member);
+        ask_member(source, source->members[source->next - 1]);
     }
+    log_origin_set(&before);
 }
 
 /* Add the members that have the blob according to the log, if they may be used. */
@@ -261,6 +319,7 @@ static void add_holders(struct source *source)
             source->members[source->n++] = live[i];
         }
     }
+    source->n_holders = source->n;
 }
 
 static void add(struct source *source, uint64_t member)
@@ -278,7 +337,8 @@ static void add_self(struct source *source)
     uint64_t self = peers_self(home->peers), ids[MEMBERS_MAX];
     size_t n = 0;
 
-    if (clock_monotonic_ms() - source->downloads->opened_ms < RETURNED_MS) {
+    if (source->downloads->origin->peer_path != NULL &&
+        clock_monotonic_ms() - source->downloads->opened_ms < RETURNED_MS) {
         n = members_for(home, placement_slot_of_digest(&source->digest), ids);
     }
     source->first_held_only = source->n;
@@ -287,7 +347,24 @@ static void add_self(struct source *source)
             add(source, ids[i]);
         }
     }
-    add(source, self);
+    source->self = source->n;
+    source->members[source->n++] = self;
+}
+
+/* Add the members that may have a way to the origin, after this node has found none. */
+static void add_substitutes(struct source *source)
+{
+    struct worker *home = source->downloads->home;
+    uint64_t ids[MEMBERS_MAX];
+    size_t n = members_for(home, placement_slot_of_digest(&source->digest), ids);
+
+    PRE(source->n == source->self + 1);
+    for (size_t i = 0; i < n; i++) {
+        if (ids[i] != peers_self(home->peers) && !member_is_away(home, ids[i]) &&
+            !members_contain(source->members, source->first_held_only, ids[i])) {
+            source->members[source->n++] = ids[i];
+        }
+    }
 }
 
 /* Add the member that contacts the origin, and its substitutes. */
@@ -302,25 +379,25 @@ static void add_fetch_owners(struct source *source)
 }
 
 void source_start(struct source *source, struct downloads *downloads,
-                  const struct source_blob *blob, bool is_direct,
+                  const struct source_blob *blob, const struct source_demand *demand,
                   const struct source_events *events)
 {
-    PRE(blob->offset < blob->size);
-    *source = (struct source){.downloads = downloads,
+    bool asks_members = downloads->origin->peer_path != NULL && !demand->is_direct;
+
+    PRE(blob->offset < blob->end && blob->end <= blob->size);
+    *source = (struct source){.demand = *demand,
+                              .downloads = downloads,
                               .events = events,
                               .repository = blob->repository,
                               .digest = blob->digest,
                               .size = blob->size,
-                              .offset = blob->offset};
+                              .offset = blob->offset,
+                              .end = blob->end};
     buffer_init(&source->error_body, ERROR_BODY_MAX);
-    if (downloads->origin->peer_path == NULL) {
-        ask_origin(source);
-        return;
-    }
-    if (!is_direct) {
+    if (asks_members) {
         add_holders(source);
     }
-    if (!is_direct && !blob->is_unshared) {
+    if (asks_members && !blob->is_unshared) {
         add_fetch_owners(source);
     }
     add_self(source);
@@ -329,17 +406,75 @@ void source_start(struct source *source, struct downloads *downloads,
 
 void source_go_upstream(struct source *source)
 {
-    if (source->state == SOURCE_AT_MEMBER && !asks_for_held_only(source)) {
+    if (source->state == SOURCE_MOVING ||
+        (source->state == SOURCE_AT_MEMBER && !asks_for_held_only(source))) {
         source->state = SOURCE_MOVING;
-        source->n = source->next = 0;
+        source->n = source->next = source->n_holders = 0;
         add_self(source);
         peer_cancel(&source->peer);
+    }
+}
+
+enum error source_check_relied_on(const struct source *source, struct reason *why)
+{
+    return source->n > source->self + 1 ? explain_trouble(source, why) : OK;
+}
+
+/* Holders take turns. Any other member would only ask the origin, so it gets a new connection. */
+static void leave_slow_member(struct source *source, enum pace_verdict verdict)
+{
+    size_t at = source->next - 1;
+    uint64_t slow = source->members[at];
+
+    source->state = SOURCE_MOVING;
+    peer_cancel(&source->peer);
+    if (verdict == PACE_GIVE_UP) {
+        source->pace = (struct pace){0};
+        return;
+    }
+    source->next = at;
+    for (; at + 1 < source->n_holders; at++) {
+        source->members[at] = source->members[at + 1];
+    }
+    source->members[at] = slow;
+}
+
+void source_tick(struct source *source)
+{
+    const struct origin *origin = source->downloads->origin;
+    bool is_at_origin = source->state == SOURCE_AT_ORIGIN;
+    enum pace_verdict verdict;
+    struct peer_name member;
+    struct reason why;
+
+    if (origin->checks_pace || (!is_at_origin && source->state != SOURCE_AT_MEMBER)) {
+        return;
+    }
+    verdict = pace_judge(&source->pace, clock_monotonic_ms(), source->end - source->offset,
+                         source->next < source->n_holders ? PACE_OTHER_SOURCE : PACE_SAME_SOURCE);
+    if (verdict == PACE_GO_ON) {
+        return;
+    }
+    member = name_of(source, source->members[source->next - 1]);
+    fail(&why, ERROR_IO, "%s: %s" PACE_TEXT, source->repository, is_at_origin ? "its " : "",
+         is_at_origin ? origin->noun : member.text, source->pace.rate);
+    LOG_INFO("%s, so the rest of a blob is requested again", why.text);
+    if (!is_at_origin) {
+        leave_slow_member(source, verdict);
+        return;
+    }
+    origin->cancel(source);
+    if (verdict == PACE_GIVE_UP) {
+        source_end(source, ERROR_IO, &why);
+    } else {
+        ask_origin(source);
     }
 }
 
 void source_pause(struct source *source, bool is_paused)
 {
     source->is_paused = is_paused;
+    pace_interrupt(&source->pace);
     if (source->state == SOURCE_AT_ORIGIN) {
         source->downloads->origin->pause(source, is_paused);
     } else if (source->state == SOURCE_AT_MEMBER) {

@@ -12,6 +12,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/digest_set.h"
 #include "base/error.h"
 #include "base/log.h"
 #include "base/memory.h"
@@ -45,16 +46,22 @@
 #define LOOK_MS 60000u
 /* Disks fill faster than images grow old. */
 #define ROOM_MS 2000u
-/* Disks take a while to show the space freed by an eviction. */
-#define SETTLE_MS 15000u
+/* The time until the space that an eviction frees shows in all members' reports, and on this disk.
+ */
+#define SETTLE_MS      15000u
+#define SETTLE_HERE_MS 4000u
 
 struct evictor {
     struct remotes *remotes;
     struct periodic_proposal propose;
     struct eviction *images; /* Room for EVICT_IMAGES_MAX. */
     size_t n;
-    uint64_t interval_ms, next_ms, room_ms, settled_ms;
-    uint64_t content; /* Size of the largest layer that found no room since the last round. */
+    uint64_t interval_ms, next_ms, room_ms, settled_ms, settled_here_ms;
+    uint64_t freeable,
+        freeable_ms; /* The bytes of all evictable images, and when to count again. */
+    /* The layers that have asked for room since the last tick, their size, and what to evict. */
+    struct digest_set wishes;
+    uint64_t wished_bytes, wished_goal;
 };
 
 /* --- room ------------------------------------------------------------------------------------- */
@@ -90,21 +97,55 @@ static uint64_t room_wanted(const struct remotes *remotes, const struct consensu
     return wanted;
 }
 
-/* How many bytes this disk lacks for a layer that had no room, if room_wanted() is 0. Also 0 if
- * most of the images cached here would have to be evicted: the layer is then still streamed without
- * being stored. */
-static uint64_t content_wanted(const struct evictor *evictor, uint64_t cached, size_t n_members)
+static uint64_t freeable_bytes(struct evictor *evictor)
 {
-    const struct remotes *remotes = evictor->remotes;
-    struct blob_store_space space;
-    uint64_t wanted;
+    struct worker *home = evictor->remotes->home;
+    uint64_t now_ms = agreed_time_ms(home);
+    struct remote_record remote;
+    struct catalog_txn txn;
 
-    if (evictor->content == 0) {
-        return 0;
+    if (clock_monotonic_ms() < evictor->freeable_ms) {
+        return evictor->freeable;
     }
-    blob_store_space(remotes->home->content->blobs, &space);
-    wanted = lacking(space.free_bytes, remotes->free_min, evictor->content);
-    return wanted <= cached / (n_members + 1) ? wanted : 0;
+    evictor->freeable = 0;
+    evictor->freeable_ms = clock_monotonic_ms() + ROOM_MS;
+    catalog_read(home->catalog, &txn);
+    REMOTE_FOR_EACH (remote, &txn) {
+        char glob[REMOTE_NAME_MAX + sizeof "/**"];
+
+        snprintf(glob, sizeof glob, BYTES_FMT "/**", BYTES_ARG(remote.name));
+        evictor->freeable += freeable_usage(&txn, bytes_of_string(glob), NULL, now_ms).bytes;
+    }
+    catalog_read_end(&txn);
+    return evictor->freeable;
+}
+
+bool evictor_make_room(struct evictor *evictor, const struct room_wish *wish)
+{
+    struct worker *home = evictor->remotes->home;
+    uint64_t members[PEERS_MAX], goal;
+    struct blob_store_space space;
+    size_t n;
+
+    PRE(wish->copies > 0);
+    if (digest_set_has(&evictor->wishes, &wish->digest)) {
+        return true;
+    }
+    n = peers_of_site(home->peers, members);
+    blob_store_space(home->content->blobs, &space);
+    goal = lacking(space.free_bytes, evictor->remotes->free_min,
+                   wish->size + wish->coming + evictor->wished_bytes);
+    if (n > wish->copies) { /* This disk has only a part of the images. */
+        goal = goal / wish->copies * n;
+    }
+    if (goal > freeable_bytes(evictor) / 2) {
+        /* Until its space shows, an eviction makes the cache look too small. */
+        return clock_monotonic_ms() < evictor->settled_here_ms;
+    }
+    (void)digest_set_add(&evictor->wishes, &wish->digest);
+    evictor->wished_bytes += wish->size;
+    evictor->wished_goal = goal;
+    return goal > 0;
 }
 
 /* --- choosing --------------------------------------------------------------------------------- */
@@ -114,17 +155,13 @@ static bool may_age_out(void *data, struct bytes repository, const struct digest
     return deletion_decide(data, repository, BYTES_NONE, digest, NULL).reason == KEEP_REASON_NONE;
 }
 
-/* Choose images by the settings of each remote. Returns the bytes that all of them could free,
- * which are counted only if a layer needs room. */
-static uint64_t choose_by_settings(struct evictor *evictor, struct catalog_txn *txn,
-                                   uint64_t now_ms)
+static void choose_by_settings(struct evictor *evictor, struct catalog_txn *txn, uint64_t now_ms)
 {
     struct deletion deletion = {.txn = txn,
                                 .deleter = DELETER_UNUSED,
                                 .mode = DELETION_AUTOMATIC,
                                 .now_ms = deletion_time_ms(evictor->remotes->home)};
     struct remote_record remote;
-    uint64_t cached = 0;
 
     REMOTE_FOR_EACH (remote, txn) {
         const struct remote_settings *settings = known_settings(remote.settings, NULL);
@@ -136,12 +173,6 @@ static uint64_t choose_by_settings(struct evictor *evictor, struct catalog_txn *
             continue;
         }
         catalog_remote_usage(txn, remote.name, &usage);
-        if (evictor->content > 0) {
-            char glob[REMOTE_NAME_MAX + sizeof "/**"];
-
-            snprintf(glob, sizeof glob, BYTES_FMT "/**", BYTES_ARG(remote.name));
-            cached += freeable_usage(txn, bytes_of_string(glob), NULL, now_ms).bytes;
-        }
         if (settings->unused_ms < deletion.now_ms) { /* There is an age limit. */
             goal.before_ms = stamp_at(txn, deletion.now_ms - settings->unused_ms);
         }
@@ -157,35 +188,27 @@ static uint64_t choose_by_settings(struct evictor *evictor, struct catalog_txn *
         }
     }
     deletion_release(&deletion);
-    return cached;
 }
 
-static void choose(struct evictor *evictor, const struct consensus_status *log)
+static void choose_by_size(struct evictor *evictor, struct catalog_txn *txn, uint64_t bytes)
 {
-    struct remotes *remotes = evictor->remotes;
-    struct catalog_txn txn;
-    struct eviction_goal goal = {.now_ms = agreed_time_ms(remotes->home)};
-    uint64_t cached;
+    const struct eviction_goal goal = {.bytes = bytes,
+                                       .now_ms = agreed_time_ms(evictor->remotes->home)};
 
-    evictor->n = 0;
-    catalog_read(remotes->home->catalog, &txn);
-    cached = choose_by_settings(evictor, &txn, goal.now_ms);
-    if (evictor->n == 0 && clock_monotonic_ms() >= evictor->settled_ms) {
-        goal.bytes = room_wanted(remotes, log);
-        if (goal.bytes == 0) {
-            uint64_t members[PEERS_MAX];
+    evictor->n = catalog_evictions(txn, BYTES_NONE, &goal, evictor->images, EVICT_IMAGES_MAX);
+    evictor->settled_ms = clock_monotonic_ms() + SETTLE_MS;
+    evictor->settled_here_ms = clock_monotonic_ms() + (evictor->n > 0 ? SETTLE_HERE_MS : 0);
+}
 
-            goal.bytes =
-                content_wanted(evictor, cached, peers_of_site(remotes->home->peers, members));
-        }
-        if (goal.bytes > 0) {
-            evictor->n =
-                catalog_evictions(&txn, BYTES_NONE, &goal, evictor->images, EVICT_IMAGES_MAX);
-            evictor->settled_ms = clock_monotonic_ms() + SETTLE_MS;
-        }
+static void choose_as_leader(struct evictor *evictor, struct catalog_txn *txn,
+                             const struct consensus_status *log)
+{
+    uint64_t bytes = room_wanted(evictor->remotes, log);
+
+    choose_by_settings(evictor, txn, agreed_time_ms(evictor->remotes->home));
+    if (evictor->n == 0 && bytes > 0 && clock_monotonic_ms() >= evictor->settled_ms) {
+        choose_by_size(evictor, txn, bytes);
     }
-    catalog_read_end(&txn);
-    evictor->content = 0; /* The next pull requests room again. */
 }
 
 /* --- proposing -------------------------------------------------------------------------------- */
@@ -209,49 +232,59 @@ static void proposed_cb(struct periodic_proposal *propose, enum error error,
     }
 }
 
-/* Is it time, and is this the leader, or a member that needs room for a large layer? */
+/* Is it time, and is this the leader? */
 static bool is_due(struct evictor *evictor, struct consensus_status *log)
 {
     const struct remotes *remotes = evictor->remotes;
     uint64_t now = clock_monotonic_ms();
     bool is_scheduled = now >= evictor->next_ms;
 
-    if (evictor->propose.is_pending || (!is_scheduled && now < evictor->room_ms)) {
+    if (!is_scheduled && now < evictor->room_ms) {
         return false;
     }
     evictor->room_ms = now + ROOM_MS;
     evictor->next_ms = is_scheduled ? now + evictor->interval_ms : evictor->next_ms;
     control_status(remotes->home->control, log);
     if (log->role != ROLE_LEADER) {
-        return is_scheduled && evictor->content > 0 && room_wanted(remotes, log) == 0;
+        return false;
     }
     return is_scheduled || (now >= evictor->settled_ms && room_wanted(remotes, log) > 0);
+}
+
+/* Returns the bytes to evict for layers now. Those that still wait repeat their wish. */
+static uint64_t take_wishes(struct evictor *evictor)
+{
+    uint64_t goal = evictor->wished_goal;
+
+    digest_set_release(&evictor->wishes);
+    evictor->wished_bytes = evictor->wished_goal = 0;
+    return clock_monotonic_ms() >= evictor->settled_here_ms ? goal : 0;
 }
 
 void evictor_tick(struct evictor *evictor)
 {
     struct remotes *remotes = evictor->remotes;
+    uint64_t wished = take_wishes(evictor);
     struct consensus_status log;
+    struct catalog_txn txn;
 
-    if (!is_due(evictor, &log)) {
+    if (evictor->propose.is_pending || (wished == 0 && !is_due(evictor, &log))) {
         return;
     }
-    choose(evictor, &log);
+    evictor->n = 0;
+    catalog_read(remotes->home->catalog, &txn);
+    if (wished > 0) {
+        choose_by_size(evictor, &txn, wished);
+    } else {
+        choose_as_leader(evictor, &txn, &log);
+    }
+    catalog_read_end(&txn);
     if (evictor->n == 0) {
         return;
     }
     command_remote_evict(periodic_command(&evictor->propose), &evictor->propose.id,
                          BYTES_LITERAL("caisson"), evictor->images, evictor->n);
     periodic_propose(&remotes->job, &evictor->propose, "evict cached images", proposed_cb);
-}
-
-/* The leader notices a nearly full disk, but not that a layer needs more than the free space. */
-void evictor_want_room(struct evictor *evictor, uint64_t content)
-{
-    uint64_t soon_ms = clock_monotonic_ms() + 1000;
-
-    evictor->next_ms = evictor->next_ms < soon_ms ? evictor->next_ms : soon_ms;
-    evictor->content = evictor->content > content ? evictor->content : content;
 }
 
 /* --- life ------------------------------------------------------------------------------------- */
@@ -270,6 +303,7 @@ struct evictor *evictor_open(struct remotes *remotes, uint64_t interval_ms)
 void evictor_close(struct evictor *evictor)
 {
     PRE(!evictor->propose.is_pending);
+    digest_set_release(&evictor->wishes);
     free(evictor->images);
     free(evictor);
 }

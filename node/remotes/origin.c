@@ -8,6 +8,7 @@
 #include "base/memory.h"
 #include "node/core/worker.h"
 #include "node/download/download.h"
+#include "node/download/downloads.h"
 #include "node/download/fetch_owner.h"
 #include "node/download/private.h"
 #include "node/download/source.h"
@@ -33,6 +34,9 @@
 struct blob_request {
     struct source *source;
     struct upstream_request upstream;
+    uint64_t begun_at; /* The source's offset at that time. */
+    bool is_afresh;    /* It has asked for the whole, although the first bytes are not missing. */
+    uint64_t skip;     /* So many of these have yet to arrive. */
 };
 
 /* --- the bytes -------------------------------------------------------------------------------- */
@@ -54,22 +58,39 @@ static bool size_is_wrong(const struct source *source)
            (uint64_t)request_of(source)->answer.size != source->size;
 }
 
+static void ask_from(struct source *source, uint64_t offset);
+
+/* Some filters and servers refuse any request for a range. Has one failed that way? */
+static bool may_refuse_ranges(const struct source *source, enum error error)
+{
+    const struct blob_request *request = source->request;
+    bool was_in_vain = request->is_afresh && source->offset == request->begun_at;
+
+    return error != OK && error != ERROR_NOT_FOUND && error != ERROR_BUSY &&
+           error != ERROR_TIMEOUT && source->offset > 0 && source->end == source->size &&
+           !was_in_vain && !periodic_is_closing(&source->downloads->job);
+}
+
 static void upstream_done(struct upstream_request *request, enum error error,
                           const struct reason *why)
 {
     struct source *source = source_of(request);
-    uint64_t retry_ms = request->answer.retry_ms;
     struct reason other;
 
-    if (error == OK && (size_is_wrong(source) || source->offset != source->size)) {
-        error = fail(&other, ERROR_UNAVAILABLE, "%s: its registry sent a blob of the wrong size",
+    if (may_refuse_ranges(source, error)) {
+        free(source->request);
+        ask_from(source, 0);
+        return;
+    }
+    if (error == OK && (size_is_wrong(source) || source->offset != source->end)) {
+        /* This node's network may have put a web page in its place. */
+        error = fail(&other, ERROR_IO, "%s: its registry sent a blob of the wrong size",
                      source->repository);
         why = &other;
     } else if (error == ERROR_NOT_FOUND) {
         error = ERROR_BLOB_UNKNOWN;
     } else if (error != OK) {
-        error = ERROR_UNAVAILABLE;
-        source->retry_s = retry_ms > 0 ? (unsigned)((retry_ms + 999) / 1000) : REMOTE_RETRY_S;
+        error = request->answer.is_final ? ERROR_UNAVAILABLE : ERROR_IO;
     }
     free(source->request);
     source_end(source, error, why);
@@ -94,8 +115,13 @@ static void upstream_header(struct upstream_request *request)
 static void upstream_piece(struct upstream_request *request, struct bytes piece)
 {
     struct source *source = source_of(request);
-    uint64_t left = source->size - source->offset;
+    struct blob_request *own = source->request;
+    uint64_t left = source->end - source->offset;
+    size_t old = own->skip < piece.size ? (size_t)own->skip : piece.size;
 
+    own->skip -= old;
+    source_skip(source, old);
+    piece = bytes_slice(piece, old, piece.size - old);
     source_take(source, bytes_slice(piece, 0, piece.size < left ? piece.size : (size_t)left));
     if (piece.size > left) {
         leave_upstream(source);
@@ -115,7 +141,7 @@ static enum error find_remote(struct source *source, struct catalog_txn *txn,
     return error == OK || error == ERROR_DENIED ? error : ERROR_UNAVAILABLE;
 }
 
-static void ask_upstream(struct source *source)
+static void ask_from(struct source *source, uint64_t offset)
 {
     static const struct upstream_events events = {
         .header = upstream_header, .piece = upstream_piece, .done = upstream_done};
@@ -125,7 +151,9 @@ static void ask_upstream(struct source *source)
     const struct upstream_ask ask = {.kind = UPSTREAM_BLOB,
                                      .repository = name,
                                      .reference = digest,
-                                     .offset = source->offset,
+                                     .offset = offset,
+                                     .length = source->end < source->size ? source->end - offset
+                                                                          : 0,
                                      .is_small = source->size <= SMALL_MAX};
     struct known_remote remote;
     struct catalog_txn txn;
@@ -139,6 +167,9 @@ static void ask_upstream(struct source *source)
         struct blob_request *request = memory_zero(sizeof *request);
 
         request->source = source;
+        request->begun_at = source->offset;
+        request->skip = source->offset - offset;
+        request->is_afresh = request->skip > 0;
         source->request = request;
         upstream_start(home, &remote.record, request_of(source), &ask, &events);
         if (source->is_paused) {
@@ -150,6 +181,11 @@ static void ask_upstream(struct source *source)
     if (error != OK) {
         source_end(source, error == ERROR_DENIED ? ERROR_BLOB_UNKNOWN : error, &why);
     }
+}
+
+static void ask_upstream(struct source *source)
+{
+    ask_from(source, source->offset);
 }
 
 static void pause_upstream(struct source *source, bool is_paused)
@@ -216,11 +252,46 @@ static void record(struct download *download, origin_record_cb cb)
                 download->as_of_ms, cb, download);
 }
 
-static void want_room(void *data, const struct digest *digest, uint64_t size)
+/* The copies that the follower's remote keeps of each blob; 0: it is gone. */
+static unsigned copies_of(struct worker *home, const struct follower *follower)
 {
-    struct remotes *remotes = data;
+    struct remote_record remote;
+    struct catalog_txn txn;
+    bool is_known;
 
-    evictor_want_room(remotes->evictor, keeps_blob(remotes->home, digest, 1) ? size : 0);
+    catalog_read(home->catalog, &txn);
+    is_known = remote_of_repository(&txn, bytes_of_string(follower->repository), &remote);
+    catalog_read_end(&txn);
+    return is_known ? remote.copies : 0;
+}
+
+/* Is this node the one that asks the upstream for the cluster? */
+static bool is_fetch_owner(struct worker *home, const struct follower *follower)
+{
+    uint64_t owners[MEMBERS_MAX];
+
+    return follower->is_direct || fetch_owners_of_blob(home, &follower->digest, owners) == 1;
+}
+
+static bool is_wanted(struct downloads *downloads, const struct follower *follower)
+{
+    struct worker *home = downloads->home;
+
+    return is_fetch_owner(home, follower) ||
+           keeps_blob(home, &follower->digest, copies_of(home, follower));
+}
+
+/* An eviction frees space on all nodes, so only one of them asks for it. */
+static bool make_room(struct downloads *downloads, const struct follower *follower, uint64_t coming)
+{
+    struct remotes *remotes = downloads->data;
+    const struct room_wish wish = {.digest = follower->digest,
+                                   .size = follower->size,
+                                   .coming = coming,
+                                   .copies = copies_of(remotes->home, follower)};
+
+    return wish.copies > 0 && is_fetch_owner(remotes->home, follower) &&
+           evictor_make_room(remotes->evictor, &wish);
 }
 
 const struct origin remotes_origin = {.noun = "registry",
@@ -231,4 +302,5 @@ const struct origin remotes_origin = {.noun = "registry",
                                       .may_use_copies = may_use_copies,
                                       .is_kept = is_kept,
                                       .record = record,
-                                      .want_room = want_room};
+                                      .is_wanted = is_wanted,
+                                      .make_room = make_room};

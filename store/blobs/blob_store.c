@@ -222,7 +222,8 @@ void blob_store_space(struct blob_store *store, struct blob_store_space *out)
 
     *out = (struct blob_store_space){0, 0, 0};
     if (fstatvfs(store->root, &info) == 0) {
-        out->free_bytes = (uint64_t)info.f_bavail * info.f_frsize;
+        out->free_bytes = (uint64_t)info.f_bavail * info.f_frsize +
+                          atomic_load(&store->transit.borrowed);
         out->total_bytes = (uint64_t)info.f_blocks * info.f_frsize;
         out->free_files = info.f_files > 0 ? info.f_favail : UINT64_MAX;
     }

@@ -38,6 +38,7 @@ struct blob_store_space {
     uint64_t free_files; /* Inodes; UINT64_MAX where the file system does not count them. */
 };
 
+/* free_bytes includes the space that transit files have borrowed (store/blobs/transit.h). */
 void blob_store_space(struct blob_store *store, struct blob_store_space *out);
 /* Checks that `kept` bytes and DURABLE_FILES_KEPT inodes would remain free after writing `more`
  * bytes. Otherwise returns ERROR_FULL, with a reason that begins "N bytes of disk are free and

@@ -26,6 +26,10 @@ struct blob_store {
     uv_mutex_t findings_lock;
     struct blob_finding findings[BLOB_FINDINGS_MAX];
     size_t n_findings;
+    struct { /* For store/blobs/transit.c, in bytes. */
+        uint64_t reserved, written, borrowed_max;
+        atomic_uint_fast64_t borrowed; /* Counts as free. */
+    } transit;
 };
 
 #define BLOB_SUMS_PATH_MAX (BLOB_PATH_MAX + 5) /* "ab/<hex>.sums". */

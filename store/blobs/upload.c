@@ -50,7 +50,7 @@ struct upload {
     struct blob_store *store; /* NULL: the file is in memory. */
     char name[STAGING_NAME_MAX];
     int fd; /* -1: none yet, or closed. */
-    bool is_spent;
+    bool is_spent, expects_discard;
     bool has_replaced; /* The staging name now has the blob's earlier file. */
     uint64_t size, written_behind;
     struct hasher hash;
@@ -92,6 +92,11 @@ struct upload *upload_create_in_memory(uint64_t offset)
     upload->size = offset;
     upload->hash_is_stale = offset > 0;
     return upload;
+}
+
+void upload_expect_discard(struct upload *upload)
+{
+    upload->expects_discard = true;
 }
 
 void upload_expect(struct upload *upload, enum digest_algorithm algorithm)
@@ -155,7 +160,7 @@ static void write_behind(struct upload *upload, uint64_t size)
 {
     uint64_t least = upload->operation == UPLOAD_COMMIT ? STAGING_EARLY : WRITE_BEHIND;
 
-    if (size - upload->written_behind >= least) {
+    if (!upload->expects_discard && size - upload->written_behind >= least) {
         staging_write_behind(upload->fd, upload->written_behind, size - upload->written_behind);
         upload->written_behind = size;
     }

@@ -13,6 +13,8 @@ struct upload *upload_create(struct blob_store *store);
 /* The same with a file in memory, for content that is only passed on: it cannot be committed or
  * left. It begins at offset, and upload_forget_before() keeps it small. */
 struct upload *upload_create_in_memory(uint64_t offset);
+/* The upload will probably never be committed, so its bytes are not sent to the disk early. */
+void upload_expect_discard(struct upload *upload);
 /* An upload is hashed with SHA-256, unless this names another algorithm while it is empty. A commit
  * with a digest of a different algorithm has to read the whole file again. */
 void upload_expect(struct upload *upload, enum digest_algorithm algorithm);

@@ -389,10 +389,6 @@ static void joined_cb(struct follower *follower)
     if (follower->error != OK) {
         note_error(slot->fetch, follower->error, &follower->why, follower->retry_s);
         slot_end(slot);
-    } else if (follower->is_passing) {
-        note_error(slot->fetch, ERROR_UNAVAILABLE,
-                   &(struct reason){"the disks have no room for the image"}, 60);
-        slot_end(slot);
     } else {
         slot->reader.data = slot;
         growing_file_wait(follower->growing, &slot->reader, slot->size - 1,
@@ -425,7 +421,8 @@ static void blob_start(struct image_fetch *fetch, const struct image_blob *blob)
 {
     const struct follower_options options = {.repository = bytes_of_string(fetch->repository),
                                              .digest = blob->digest,
-                                             .size = blob->size};
+                                             .size = blob->size,
+                                             .need = FOLLOW_SHARED};
     struct slot *slot = memory_zero(sizeof *slot);
 
     slot->fetch = fetch;
