@@ -60,6 +60,52 @@ def test_the_registry_cuts_at_half(nodes, hub, ignores_range):
     assert len(blobs) == 2 and "Range" in blobs[1].headers
 
 
+@pytest.mark.parametrize("node", [1, 2])
+@pytest.mark.parametrize("order", [("gone", "there"), ("there", "gone")])
+def test_a_download_does_not_depend_on_its_first_repository(nodes, hub, order, node):
+    layer = random.Random(f"{order}{node}").randbytes(400_000)
+    remote = Remote(nodes, hub)
+    for name in order:
+        hub.push(name, "1.0", [layer])
+        assert remote.get("manifests/1.0", repository=name).status == 200
+    del hub.repository("gone").blobs[digest_of(layer)]
+    hub.mood.fail = {"blob": "wait"}
+    with concurrent.futures.ThreadPoolExecutor(2) as pool:
+        pulls = {}
+        for name in order:
+            pulls[name] = pool.submit(remote.get, f"blobs/{digest_of(layer)}", node, repository=name)
+            wait_until(lambda: hub.count("blob") == 1 and followers(nodes, node) >= len(pulls), 10, "the client waits")
+        hub.mood.fail = None
+        assert pulls["there"].result().body == layer
+
+
+def followers(nodes, node):
+    text = nodes.call(node, "/metrics", auth=None).body.decode()
+    return int(re.search(r"^caisson_remote_followers (\d+)", text, re.M)[1])
+
+
+@pytest.mark.slow
+def test_a_download_starts_afresh_if_its_rest_is_refused(nodes, hub):
+    layer = random.Random(11).randbytes(3_000_000)
+    hub.push(APP, "1.0", [layer])
+    hub.mood.cuts, hub.mood.refuses_range = 1, True
+    remote = Remote(nodes, hub)
+    remote.digest()
+    assert [answer.body == layer for answer in pull_at_once(remote, layer, 6)] == [True] * 6
+    assert hub.sent() == len(layer) * 3 // 2
+
+
+def test_a_range_of_a_small_layer_is_verified(nodes, hub):
+    layer = random.Random(12).randbytes(1_000_000)
+    hub.push(APP, "1.0", [layer])
+    hub.mood.flips = 100
+    remote = Remote(nodes, hub)
+    remote.digest()
+    for node in NODES:
+        answer = remote.get(f"blobs/{digest_of(layer)}", node, headers={"Range": "bytes=0-600000"})
+        assert answer.status == 503 and "wrong content" in answer.error()[1], answer.status
+
+
 def test_a_part_of_a_layer(nodes, hub):
     """During the download and from the cache, on nodes with and without a copy."""
     layer = random.Random(9).randbytes(400_000)

@@ -24,7 +24,7 @@ from upstream import Upstream
 
 MIB = 1 << 20
 MARK = 40 * MIB
-PASSING_MAX = 256  # Of node/download/downloads.c.
+PASSING_MAX = 256  # Of node/download/room.c.
 SMALL = (f"free_space_mark: {MARK}\nlog_segment_size: 4MiB\nsnapshot_threshold: 60\n"
          "snapshot_trailing: 16\nscrub_rate: 0\ncollect_interval_ms: 1000\n")
 
@@ -275,17 +275,20 @@ def test_full__slow_clients_of_a_cache_cost_no_push_its_place(pull_without_room)
 
 
 def test_full__only_so_many_layers_pass_through(pull_without_room):
-    _, hub, layer, pull = pull_without_room
+    """The next client waits for its turn."""
+    cluster, hub, layer, pull = pull_without_room
+
+    def has_most_downloads():
+        return f"\ncaisson_remote_fetches {PASSING_MAX}\n" in cluster.call(1, "/metrics").body.decode()
     hub.mood.fail = {"blob": "wait"}
-    connections = {connection.sock: connection for connection in (pull() for _ in range(PASSING_MAX + 1))}
-    answered = select.select(list(connections), [], [], 30)[0]
-    assert len(answered) == 1
-    refusal = connections[answered[0]].getresponse()
-    assert refusal.status == 503 and refusal.headers["Retry-After"] and b"no room" in refusal.read()
-    for connection in connections.values():
+    connections = [pull() for _ in range(PASSING_MAX)]
+    caisson.wait_until(has_most_downloads, 10, "all have their download")
+    last = pull()
+    assert select.select([last.sock], [], [], 1)[0] == [] and has_most_downloads()
+    for connection in connections:
         connection.close()
     hub.mood.fail = None
-    caisson.wait_until(lambda: pull().getresponse().read() == layer, 30, "a pull after the others have left")
+    assert last.getresponse().read() == layer
 
 
 def large_manifest(cluster, seed, number):

@@ -66,6 +66,7 @@ class Mood:
     has_cdn: bool = False            # Blobs are on another port, which answers 400 to logins.
     redirect: str = ""               # Blobs redirect here instead.
     ignores_range: bool = False
+    refuses_range: bool = False      # As some filters do.
     cuts: int = 0                    # Number of downloads that end at cut_at.
     cut_at: float = 0.5              # As a part of the requested content.
     flips: int = 0                   # Number of downloads with one flipped bit.
@@ -329,7 +330,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if is_part:
             begin, end = wanted.removeprefix("bytes=").split("-")
             first, last = int(begin), min(int(end or last), last)
-        if first > last and content:
+        if (first > last and content) or (is_part and self.hub.mood.refuses_range):
             self.answer(416, Content_Range=f"bytes */{len(content)}")
             return
         part = content[first:last + 1]
