@@ -66,6 +66,24 @@ void remote_answer_warn(struct remote_answer *answer, const char *format, ...)
 
 /* --- between members -------------------------------------------------------------------------- */
 
+const char *remote_answer_standing(const struct remote_answer *answer)
+{
+    if (answer->is_local) {
+        return "local";
+    }
+    return answer->is_gone ? "gone" : "final";
+}
+
+void remote_answer_set_standing(struct remote_answer *answer, const char *standing)
+{
+    /* An earlier release does not tell whose trouble it is. */
+    bool is_unknown = standing[0] == '\0' && (answer->error == ERROR_UNAVAILABLE ||
+                                              strstr(answer->warning, ": not confirmed ") != NULL);
+
+    answer->is_local = is_unknown || strcmp(standing, "local") == 0;
+    answer->is_gone = strcmp(standing, "gone") == 0;
+}
+
 /* [error, why, seconds, digest, size, media type, warning, milliseconds, content] */
 void remote_answer_write(struct buffer *out, const struct remote_answer *answer, uint64_t age_ms)
 {

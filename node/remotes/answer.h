@@ -25,9 +25,10 @@ struct remote_answer {
     uint64_t size;
     char media_type[REMOTE_TYPE_MAX + 1];
     char warning[REMOTE_WARNING_MAX]; /* The value of a Warning header; "": none. */
-    /* The upstream has deleted it, and the cache keeps it. Always false on members other than the
-     * one that asked. */
-    bool is_gone;
+    bool is_gone;                     /* The upstream has deleted it, and the cache keeps it. */
+    /* The failure, or the lack of a confirmation, may be the trouble of the member that answered.
+     * It does not count for the cluster while another member can be asked. */
+    bool is_local;
     uint64_t fresh_for_ms; /* How long it is valid, from its arrival. */
     struct buffer content; /* A manifest, or a list as JSON. */
     /* Private. */
@@ -46,6 +47,14 @@ void remote_answer_warn(struct remote_answer *answer, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* The text of such a warning. */
 void remote_warning_read(const char *header, struct reason *out);
+
+/* Carries is_gone and is_local between members. Earlier releases would refuse another field in the
+ * body. */
+#define REMOTE_STANDING_HEADER "X-Caisson-Standing"
+/* The value of that header, as a literal. */
+const char *remote_answer_standing(const struct remote_answer *answer);
+/* standing: "" from a member of an earlier release. */
+void remote_answer_set_standing(struct remote_answer *answer, const char *standing);
 
 /* Serialize for another member. age_ms: its current age. */
 void remote_answer_write(struct buffer *out, const struct remote_answer *answer, uint64_t age_ms);

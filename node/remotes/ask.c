@@ -10,15 +10,22 @@
 #include "node/remotes/answer.h"
 #include "node/remotes/lookups.h"
 #include "node/remotes/private.h"
+#include "store/catalog/remotes/remotes.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-static const char *const names[] = {[REMOTE_ASK_TAG] = "tag",
-                                    [REMOTE_ASK_MANIFEST] = "manifest",
-                                    [REMOTE_ASK_TAGS] = "tags",
-                                    [REMOTE_ASK_REFERRERS] = "referrers",
-                                    [REMOTE_ASK_BLOB] = "blob"};
+static const char *const names[] = {
+    [REMOTE_ASK_TAG] = "tag",          [REMOTE_ASK_MANIFEST] = "manifest",
+    [REMOTE_ASK_TAGS] = "tags",        [REMOTE_ASK_REFERRERS] = "referrers",
+    [REMOTE_ASK_BLOB] = "blob",        [REMOTE_ASK_REPOSITORIES] = "repositories",
+    [REMOTE_ASK_DOCUMENT] = "document"};
+
+bool remote_lookup_is_shared(enum remote_lookup kind)
+{
+    return kind != REMOTE_ASK_REPOSITORIES && kind != REMOTE_ASK_DOCUMENT;
+}
 
 const char *remote_lookup_name(enum remote_lookup kind)
 {
@@ -62,6 +69,7 @@ static void ask_refuse(struct remote_ask *ask)
     struct remote_answer *answer = remote_answer_fail(
         ERROR_UNAVAILABLE, &(struct reason){"this node is stopping: try another node"}, 1);
 
+    answer->is_local = true;
     ask_answer(ask, answer, 0);
     remote_answer_release(answer);
 }
@@ -94,4 +102,14 @@ void remote_ask(struct worker *worker, struct remote_ask *ask, enum remote_looku
     list_init(&ask->link);
     ask->task.run = ask_run;
     mailbox_post(&worker->remotes->home->mailbox, &ask->task);
+}
+
+void remote_ask_document(struct worker *worker, struct remote_ask *ask, struct bytes remote,
+                         const char *path, remote_ask_cb cb)
+{
+    char whole[REMOTE_NAME_MAX + 2];
+
+    snprintf(whole, sizeof whole, BYTES_FMT "/", BYTES_ARG(remote));
+    remote_ask(worker, ask, REMOTE_ASK_DOCUMENT, bytes_of_string(whole), bytes_of_string(path),
+               REMOTE_ASK_FRESH, cb);
 }

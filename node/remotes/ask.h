@@ -22,14 +22,21 @@ enum remote_lookup {
     REMOTE_ASK_TAGS,      /* The names of all tags as a JSON array; the reference is "". */
     REMOTE_ASK_REFERRERS, /* Descriptors whose subject is the digest, as a JSON array. */
     REMOTE_ASK_BLOB,      /* The size of a blob without a manifest in the catalog. */
+    /* The next two are about a whole remote, and pass on the errors of upstream_start(). Their
+     * repository is "hub/", followed by the namespace if there is one. */
+    REMOTE_ASK_REPOSITORIES, /* The names of all repositories as a JSON array. */
+    REMOTE_ASK_DOCUMENT,     /* JSON from another Caisson; the reference is its path. */
 };
 
+/* False for the kinds about a whole remote. Their callers need an answer that is newer than their
+ * question, so each is asked separately, and is not kept. */
+bool remote_lookup_is_shared(enum remote_lookup kind);
 /* "tag", for the requests between members. */
 const char *remote_lookup_name(enum remote_lookup kind);
 /* False: no kind has this name. */
 bool remote_lookup_read(struct bytes name, enum remote_lookup *out);
 
-/* Another member considers this one the fetch owner: do not forward the lookup. */
+/* This node has been chosen to ask the upstream: do not forward the lookup. */
 #define REMOTE_ASK_DIRECT 1u
 /* Ask the upstream even if there is a fresh answer, or the tag is configured as fixed. */
 #define REMOTE_ASK_REVALIDATE 2u
@@ -58,6 +65,10 @@ struct remote_ask {
 /* Call from any worker; the callback is called on its loop, never before this returns. */
 void remote_ask(struct worker *worker, struct remote_ask *ask, enum remote_lookup kind,
                 struct bytes repository, struct bytes reference, unsigned flags, remote_ask_cb cb);
+
+/* remote_ask() for REMOTE_ASK_DOCUMENT. path: "api/v1/holds". */
+void remote_ask_document(struct worker *worker, struct remote_ask *ask, struct bytes remote,
+                         const char *path, remote_ask_cb cb);
 
 /* Call on the home worker: send the answer, which is held meanwhile, to the caller. */
 void ask_answer(struct remote_ask *ask, struct remote_answer *answer, uint64_t age_ms);

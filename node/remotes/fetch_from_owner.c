@@ -1,11 +1,13 @@
-/* One request to the repository's fetch owner: GET /internal/v1/remote/answers/{question}. If a
- * member cannot be reached, the next one is the fetch owner; if that is this node, it asks the
- * upstream itself. */
+/* Asks one member after another (owner_order.h), until one gives an answer that counts for the
+ * cluster: GET /internal/v1/remote/answers/{question}, or a direct lookup if the member is this
+ * node. A member that cannot be reached, or has trouble of its own, passes the turn to the next.
+ * Only this node moves the lookup on, and it asks each member once, so it cannot go in circles. */
 
 #include "node/remotes/fetch_from_owner.h"
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/escape.h"
 #include "base/memory.h"
@@ -13,19 +15,24 @@
 #include "node/core/peers/peers.h"
 #include "node/core/peers/request.h"
 #include "node/core/worker.h"
-#include "node/download/fetch_owner.h"
 #include "node/http/error.h"
 #include "node/http/error_reason.h"
 #include "node/remotes/answer.h"
 #include "node/remotes/ask.h"
 #include "node/remotes/lookups.h"
+#include "node/remotes/owner_order.h"
 #include "node/remotes/private.h"
+#include "node/remotes/troubles.h"
 #include "store/catalog/members.h"
 
 #include <stdlib.h>
 
 /* The fetch owner answers sooner, unless its upstream takes long to send a manifest. */
 #define FETCH_OWNER_IDLE_MS 60000u
+#define LISTING_IDLE_MS     600000u /* A list of repositories can have thousands of pages. */
+/* After this time, two members with trouble are enough: an upstream that hangs for everybody must
+ * not cost a timeout for each member. */
+#define PATIENCE_MS 20000u
 
 struct owner_fetch {
     struct lookup *lookup;
@@ -34,6 +41,8 @@ struct owner_fetch {
     struct buffer bytes;
     uint64_t fetch_owners[MEMBERS_MAX];
     size_t n, next;
+    uint64_t started_ms, asked_ms; /* When the first and the current member were asked. */
+    struct troubles troubles;
     bool is_asking, is_canceled;
 };
 
@@ -46,12 +55,42 @@ static void fetch_over(struct owner_fetch *fetch, struct remote_answer *answer_t
         lookup->confirmed_ms = agreed_time_ms(remotes->home);
     }
     buffer_release(&fetch->bytes);
+    troubles_release(&fetch->troubles);
     free(fetch);
     lookup_answer(lookup, answer_taken);
     remotes_end(remotes);
 }
 
 static void ask_next(struct owner_fetch *fetch);
+
+static void pass_on(struct owner_fetch *fetch)
+{
+    bool is_late = fetch->troubles.n >= 2 && clock_monotonic_ms() - fetch->started_ms > PATIENCE_MS;
+
+    if (!fetch->is_canceled && !is_late && fetch->next < fetch->n) {
+        ask_next(fetch);
+    } else if (fetch->troubles.n > 0) {
+        fetch_over(fetch, troubles_answer(&fetch->troubles, fetch->lookup->remotes->home->peers));
+    } else { /* This node has not been asked yet, so the fetch was canceled. */
+        fetch_over(fetch, remote_answer_fail(ERROR_UNAVAILABLE,
+                                             &(struct reason){"this node is stopping"}, 1));
+    }
+}
+
+static void take_answer(struct owner_fetch *fetch, struct remote_answer *answer_taken)
+{
+    struct owner_order *order = fetch->lookup->remotes->owner_order;
+    uint64_t member = fetch->fetch_owners[fetch->next - 1];
+
+    if (!answer_taken->is_local) {
+        owner_order_note_answer(order, fetch->lookup, member);
+        fetch_over(fetch, answer_taken);
+        return;
+    }
+    owner_order_note_trouble(order, fetch->lookup, member, clock_monotonic_ms() - fetch->asked_ms);
+    troubles_add(&fetch->troubles, member, answer_taken);
+    pass_on(fetch);
+}
 
 static void fetch_owner_piece(struct peer_request *request, struct bytes piece)
 {
@@ -84,12 +123,10 @@ static void fetch_owner_done(struct peer_request *request, enum error error,
     if (error == OK && peer_status(request) == 200 && buffer_status(&fetch->bytes) == OK &&
         remote_answer_read(buffer_view(&fetch->bytes), &answer) == OK) {
         answer->why.code = answer->error != OK ? specific_reason(request, answer) : REASON_NONE;
-        fetch_over(fetch, answer);
-    } else if (fetch->is_canceled) {
-        fetch_over(fetch, remote_answer_fail(ERROR_UNAVAILABLE,
-                                             &(struct reason){"this node is stopping"}, 1));
+        remote_answer_set_standing(answer, peer_answer_header(request, REMOTE_STANDING_HEADER));
+        take_answer(fetch, answer);
     } else {
-        ask_next(fetch);
+        pass_on(fetch);
     }
 }
 
@@ -107,9 +144,10 @@ static void own_answer(struct remote_ask *ask, const struct remote_answer *answe
                                   REMOTE_RETRY_S);
     } else {
         copy->why.code = answer->why.code;
+        remote_answer_set_standing(copy, remote_answer_standing(answer));
     }
     buffer_release(&bytes);
-    fetch_over(fetch, copy);
+    take_answer(fetch, copy);
 }
 
 static void target_of(const struct lookup *lookup, struct buffer *out)
@@ -122,6 +160,9 @@ static void target_of(const struct lookup *lookup, struct buffer *out)
     if (lookup->must_revalidate) {
         buffer_append_string(out, "&again=1");
     }
+    if (lookup->is_patient) {
+        buffer_append_string(out, "&fresh=1");
+    }
 }
 
 static void ask_next(struct owner_fetch *fetch)
@@ -133,10 +174,12 @@ static void ask_next(struct owner_fetch *fetch)
     struct buffer target;
 
     PRE(fetch->next <= fetch->n);
+    fetch->asked_ms = clock_monotonic_ms();
     if (fetch_owner == peers_self(home->peers)) {
         remote_ask(home, &fetch->ask, lookup->kind, bytes_of_string(lookup->repository),
                    bytes_of_string(lookup->reference),
-                   REMOTE_ASK_DIRECT | (lookup->must_revalidate ? REMOTE_ASK_REVALIDATE : 0),
+                   REMOTE_ASK_DIRECT | (lookup->must_revalidate ? REMOTE_ASK_REVALIDATE : 0) |
+                       (lookup->is_patient ? REMOTE_ASK_FRESH : 0),
                    own_answer);
         return;
     }
@@ -144,7 +187,8 @@ static void ask_next(struct owner_fetch *fetch)
     target_of(lookup, &target);
     buffer_clear(&fetch->bytes);
     peer_request_init(&fetch->request, fetch_owner, "GET", buffer_string(&target), &events);
-    fetch->request.idle_ms = FETCH_OWNER_IDLE_MS;
+    fetch->request.idle_ms = lookup->kind == REMOTE_ASK_REPOSITORIES ? LISTING_IDLE_MS
+                                                                     : FETCH_OWNER_IDLE_MS;
     fetch->is_asking = true;
     peer_request_start(home->peers, &fetch->request);
     buffer_release(&target);
@@ -157,8 +201,8 @@ void fetch_from_owner(struct lookup *lookup)
     fetch->lookup = lookup;
     lookup->fetch = fetch;
     buffer_init(&fetch->bytes, REMOTE_ANSWER_MAX + 4096);
-    fetch->n = fetch_owners_of_repository(lookup->remotes->home,
-                                          bytes_of_string(lookup->repository), fetch->fetch_owners);
+    fetch->n = owner_order_of(lookup->remotes->owner_order, lookup, fetch->fetch_owners);
+    fetch->started_ms = clock_monotonic_ms();
     remotes_begin(lookup->remotes);
     ask_next(fetch);
 }

@@ -1,8 +1,8 @@
 #ifndef NODE_REMOTES_FETCH_FROM_OWNER_H
 #define NODE_REMOTES_FETCH_FROM_OWNER_H
 
-/* Sends a lookup to the repository's fetch owner (node/download/fetch_owner.h). On the home worker.
- */
+/* Sends a lookup to the repository's fetch owner (node/download/fetch_owner.h), which may be this
+ * node, and to the other members if that one has trouble. On the home worker. */
 
 struct lookup;
 

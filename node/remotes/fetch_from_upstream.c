@@ -15,6 +15,7 @@
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
+#include "base/json.h"
 #include "base/memory.h"
 #include "base/reason_code.h"
 #include "base/text/wildcard.h"
@@ -83,7 +84,9 @@ static void fetch_fail(struct upstream_fetch *fetch, enum error error, const str
 
 /* --- unconfirmed answers ---------------------------------------------------------------------- */
 
-static void answer_mark_stale(struct upstream_fetch *fetch, const struct reason *why)
+/* is_local: see struct remote_answer. */
+static void answer_unconfirmed(struct upstream_fetch *fetch, const struct reason *why,
+                               bool is_local)
 {
     uint64_t retry_ms = fetch->request.answer.retry_ms;
     char cause[REMOTE_WARNING_MAX];
@@ -91,12 +94,24 @@ static void answer_mark_stale(struct upstream_fetch *fetch, const struct reason 
 
     snprintf(cause, sizeof cause, " (%.200s)", why->text);
     answer = lookup_stale_answer(fetch->lookup, cause);
-    if (answer != NULL) {
-        fetch_over(fetch, answer);
-        return;
+    if (answer == NULL) {
+        answer =
+            remote_answer_fail(ERROR_UNAVAILABLE, why,
+                               retry_ms > 0 ? (unsigned)((retry_ms + 999) / 1000) : REMOTE_RETRY_S);
     }
-    fetch_fail(fetch, ERROR_UNAVAILABLE, why,
-               retry_ms > 0 ? (unsigned)((retry_ms + 999) / 1000) : REMOTE_RETRY_S, 0);
+    answer->is_local = is_local;
+    fetch_over(fetch, answer);
+}
+
+/* The upstream's answer is of no use, to any node. */
+static void answer_mark_stale(struct upstream_fetch *fetch, const struct reason *why)
+{
+    answer_unconfirmed(fetch, why, false);
+}
+
+static void answer_stopping(struct upstream_fetch *fetch)
+{
+    answer_unconfirmed(fetch, &(struct reason){"this node is stopping"}, true);
 }
 
 /* --- missing in the upstream ------------------------------------------------------------------ */
@@ -246,6 +261,7 @@ static void tag_is_there(struct upstream_fetch *fetch)
 {
     const struct upstream_answer *said = &fetch->request.answer;
     struct lookup *lookup = fetch->lookup;
+    const struct remote_answer *failure;
     struct remote_answer *answer;
     char digest[DIGEST_TEXT_MAX];
 
@@ -257,9 +273,11 @@ static void tag_is_there(struct upstream_fetch *fetch)
         answer_blocked(fetch, &said->digest);
         return;
     }
-    if (lookups_is_backing_off(lookup->remotes->lookups, lookup->repository, &said->digest)) {
+    failure = lookups_recent_failure(lookup->remotes->lookups, lookup->repository, &said->digest);
+    if (failure != NULL) {
         answer = lookup_stale_answer(lookup, ": its registry does not return the newer image");
         if (answer != NULL) {
+            answer->is_local = failure->is_local;
             fetch_over(fetch, answer);
             return;
         }
@@ -345,7 +363,7 @@ static void manifest_loaded(struct manifest_load *load, enum error error, struct
     }
     remote_answer_release(answer);
     if (fetch->is_canceled) {
-        answer_mark_stale(fetch, &(struct reason){"this node is stopping"});
+        answer_stopping(fetch);
     } else {
         ask_upstream(fetch, UPSTREAM_MANIFEST, fetch->lookup->reference);
     }
@@ -404,6 +422,34 @@ static void list_is_there(struct upstream_fetch *fetch)
     fetch_over(fetch, answer);
 }
 
+/* --- the whole remote ------------------------------------------------------------------------- */
+
+static void answer_unchanged(struct upstream_fetch *fetch, enum error error,
+                             const struct reason *why)
+{
+    const struct upstream_answer *said = &fetch->request.answer;
+    struct remote_answer *answer = remote_answer_make();
+
+    if (error != OK) {
+        answer->error = error;
+        answer->why = *why;
+        answer->is_local = !said->is_final;
+    } else if (said->list != NULL) {
+        json_write(&answer->content, said->list);
+    } else {
+        buffer_append(&answer->content, said->body);
+    }
+    if (buffer_status(&answer->content) != OK) {
+        remote_answer_release(answer);
+        answer_mark_stale(fetch, &(struct reason){"the registry's list is too long"});
+        return;
+    }
+    if (said->is_cut) {
+        remote_answer_warn(answer, "the registry has more than is listed");
+    }
+    fetch_over(fetch, answer);
+}
+
 /* --- asking ----------------------------------------------------------------------------------- */
 
 static void answer_blob_size(struct upstream_fetch *fetch, uint64_t size)
@@ -420,13 +466,16 @@ static void asked_cb(struct upstream_request *request, enum error error, const s
     struct upstream_fetch *fetch = container_of(request, struct upstream_fetch, request);
 
     fetch->is_asking = false;
-    if (error == ERROR_NOT_FOUND &&
-        !(request->answer.is_hidden && lookup_had_access(fetch->lookup))) {
+    if (!remote_lookup_is_shared(fetch->lookup->kind)) {
+        answer_unchanged(fetch, error, why);
+    } else if (error == ERROR_NOT_FOUND && request->answer.is_final &&
+               !(request->answer.is_hidden && lookup_had_access(fetch->lookup))) {
         answer_not_found(fetch);
     } else if (error != OK && request->answer.is_quarantined) { /* The cached image is no answer. */
         fetch_fail(fetch, ERROR_DENIED, why, 0, fetch->fresh_ms);
     } else if (error != OK) {
-        answer_mark_stale(fetch, why);
+        /* If a repository has become hidden, another node's login may still see it. */
+        answer_unconfirmed(fetch, why, !request->answer.is_final || request->answer.is_hidden);
     } else if (fetch->lookup->kind == REMOTE_ASK_TAG) {
         tag_is_there(fetch);
     } else if (fetch->lookup->kind == REMOTE_ASK_MANIFEST) {
@@ -458,7 +507,8 @@ static void ask_upstream(struct upstream_fetch *fetch, enum upstream_kind kind,
     const struct upstream_ask ask = {.kind = kind,
                                      .repository = name,
                                      .reference = reference[0] != '\0' ? reference : NULL,
-                                     .length = kind == UPSTREAM_BLOB ? 1 : 0};
+                                     .length = kind == UPSTREAM_BLOB ? 1 : 0,
+                                     .is_background = !remote_lookup_is_shared(lookup->kind)};
     struct remote_record remote;
     struct catalog_txn txn;
     bool is_silent = false;
@@ -573,6 +623,12 @@ void fetch_from_upstream(struct lookup *lookup)
 
     fetch->lookup = lookup;
     lookup->fetch = fetch;
+    if (!remote_lookup_is_shared(lookup->kind)) {
+        ask_upstream(
+            fetch, lookup->kind == REMOTE_ASK_DOCUMENT ? UPSTREAM_DOCUMENT : UPSTREAM_REPOSITORIES,
+            lookup->reference);
+        return;
+    }
     catalog_read(remotes->home->catalog, &txn);
     error = known_remote(&txn, bytes_of_string(lookup->repository), &remote, &why);
     if (error == OK) {
@@ -584,8 +640,13 @@ void fetch_from_upstream(struct lookup *lookup)
     catalog_read_end(&txn);
     if (error == OK) {
         begin(fetch, &remote);
+    } else if (error == ERROR_UNAVAILABLE) { /* A node of a newer version can read the settings. */
+        struct remote_answer *answer = remote_answer_fail(error, &why, 0);
+
+        answer->is_local = true;
+        fetch_over(fetch, answer);
     } else {
-        fetch_fail(fetch, error, &why, 0, error == ERROR_UNAVAILABLE ? 0 : UNKNOWN_MS);
+        fetch_fail(fetch, error, &why, 0, UNKNOWN_MS);
     }
 }
 
@@ -597,6 +658,6 @@ void fetch_from_upstream_cancel(struct lookup *lookup)
     if (fetch->is_asking) { /* Otherwise the log or the disk answers soon. */
         upstream_cancel(&fetch->request);
         fetch->is_asking = false;
-        answer_mark_stale(fetch, &(struct reason){"this node is stopping"});
+        answer_stopping(fetch);
     }
 }

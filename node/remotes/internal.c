@@ -32,6 +32,7 @@ static void answered_cb(struct remote_ask *ask, const struct remote_answer *answ
 
     buffer_init(&bytes, REMOTE_ANSWER_MAX + 4096);
     remote_answer_write(&bytes, answer, age_ms);
+    exchange_set_header(exchange, REMOTE_STANDING_HEADER, "%s", remote_answer_standing(answer));
     if (answer->error != OK) { /* Earlier releases would refuse another field in the body. */
         enum reason_code general = oci_error_of(answer->error, true).reason;
 
@@ -50,7 +51,7 @@ static void answered_cb(struct remote_ask *ask, const struct remote_answer *answ
 
 static void get_answer(struct exchange *exchange)
 {
-    struct bytes repository, reference, again;
+    struct bytes repository, reference, given;
     struct peer_lookup *lookup;
     enum remote_lookup kind;
     unsigned flags = REMOTE_ASK_DIRECT;
@@ -62,7 +63,8 @@ static void get_answer(struct exchange *exchange)
         exchange_fail(exchange, ERROR_INVALID, &(struct reason){"this is not a valid request"});
         return;
     }
-    flags |= exchange_query(exchange, "again", 0, &again) ? REMOTE_ASK_REVALIDATE : 0;
+    flags |= exchange_query(exchange, "again", 0, &given) ? REMOTE_ASK_REVALIDATE : 0;
+    flags |= exchange_query(exchange, "fresh", 0, &given) ? REMOTE_ASK_FRESH : 0;
     lookup = memory_zero(sizeof *lookup);
     lookup->exchange = exchange;
     exchange_hold(exchange);

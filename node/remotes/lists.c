@@ -22,7 +22,7 @@ static void asked_cb(struct remote_ask *ask, const struct remote_answer *answer,
     memcpy(request->warning, answer->warning, sizeof request->warning);
     request->is_gone = answer->is_gone;
     if (answer->error == OK) {
-        /* Written by node/remotes/cached.c, so it needs no limits. */
+        /* Written by a member, so it needs no limits. */
         list = json_loadb((const char *)answer->content.data, answer->content.size, 0, NULL);
         if (list == NULL) {
             request->error =
@@ -47,6 +47,19 @@ void remote_tags_again(struct worker *worker, struct remote_list *request, struc
     request->cb = cb;
     remote_ask(worker, &request->ask, REMOTE_ASK_TAGS, repository, BYTES_LITERAL(""),
                REMOTE_ASK_REVALIDATE | REMOTE_ASK_FRESH, asked_cb);
+}
+
+void remote_repositories(struct worker *worker, struct remote_list *request, struct bytes remote,
+                         const char *namespace, remote_list_cb cb)
+{
+    struct buffer whole;
+
+    buffer_init(&whole, remote.size + strlen(namespace) + 2);
+    buffer_print(&whole, BYTES_FMT "/%s", BYTES_ARG(remote), namespace);
+    request->cb = cb;
+    remote_ask(worker, &request->ask, REMOTE_ASK_REPOSITORIES, buffer_view(&whole),
+               BYTES_LITERAL(""), REMOTE_ASK_FRESH, asked_cb);
+    buffer_release(&whole);
 }
 
 void remote_referrers(struct worker *worker, struct remote_list *request, struct bytes repository,

@@ -42,6 +42,10 @@ void remote_tags(struct worker *worker, struct remote_list *request, struct byte
  * cached answer. */
 void remote_tags_again(struct worker *worker, struct remote_list *request, struct bytes repository,
                        remote_list_cb cb);
+/* The names of the remote's repositories in a namespace, or all for "". The upstream is always
+ * asked. There is a warning if the list is cut. */
+void remote_repositories(struct worker *worker, struct remote_list *request, struct bytes remote,
+                         const char *namespace, remote_list_cb cb);
 /* An array of descriptors as in an image index, for all content whose subject is the digest. */
 void remote_referrers(struct worker *worker, struct remote_list *request, struct bytes repository,
                       const struct digest *subject, remote_list_cb cb);

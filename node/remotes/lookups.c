@@ -35,9 +35,7 @@
 #include "base/map.h"
 #include "base/memory.h"
 #include "node/content/manifest_parse.h"
-#include "node/core/peers/peers.h"
 #include "node/core/worker.h"
-#include "node/download/fetch_owner.h"
 #include "node/remotes/answer.h"
 #include "node/remotes/ask.h"
 #include "node/remotes/fetch_from_owner.h"
@@ -48,7 +46,6 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/members.h"
 #include "store/catalog/remotes/remotes.h"
 #include "store/catalog/table.h"
 
@@ -133,8 +130,8 @@ static struct lookup *lookup_find(struct lookups *lookups, const struct remote_a
 
     MAP_FOR_EACH (link, &lookups->map, hash) {
         lookup = container_of(link, struct lookup, link);
-        if (lookup->kind == ask->kind && lookup->is_direct == is_direct &&
-            strcmp(lookup->repository, ask->repository) == 0 &&
+        if (remote_lookup_is_shared(ask->kind) && lookup->kind == ask->kind &&
+            lookup->is_direct == is_direct && strcmp(lookup->repository, ask->repository) == 0 &&
             strcmp(lookup->reference, ask->reference) == 0) {
             list_remove(&lookup->age);
             list_append(&lookups->ages, &lookup->age);
@@ -238,6 +235,8 @@ void lookup_answer(struct lookup *lookup, struct remote_answer *answer_taken)
         expire_tags_at(lookup);
     } else if (lookup->kind == REMOTE_ASK_MANIFEST && lookup->answer->fresh_for_ms == 0) {
         lookup_free(lookup); /* The log has it now, so it need not stay in memory. */
+    } else if (!remote_lookup_is_shared(lookup->kind)) {
+        lookup_free(lookup);
     }
 }
 
@@ -294,6 +293,7 @@ static void lookup_fetch(struct lookup *lookup, uint64_t revision, unsigned flag
     lookup->asked_ms = clock_monotonic_ms();
     lookup->revision = revision;
     lookup->must_revalidate = (flags & REMOTE_ASK_REVALIDATE) != 0;
+    lookup->is_patient = (flags & REMOTE_ASK_FRESH) != 0;
     lookup->is_expired = lookup->serves_stale = false;
     /* Placeholder until the fetch exists: the answer may come during the call. */
     lookup->fetch = lookup;
@@ -304,19 +304,9 @@ static void lookup_fetch(struct lookup *lookup, uint64_t revision, unsigned flag
     }
 }
 
-/* Would other members send the lookup to this node? */
-static bool is_fetch_owner(struct remotes *remotes, const char *repository)
-{
-    uint64_t fetch_owners[MEMBERS_MAX];
-
-    fetch_owners_of_repository(remotes->home, bytes_of_string(repository), fetch_owners);
-    return fetch_owners[0] == peers_self(remotes->home->peers);
-}
-
 void lookups_take(struct lookups *lookups, struct remote_ask *ask)
 {
-    bool is_direct = (ask->flags & REMOTE_ASK_DIRECT) != 0 ||
-                     is_fetch_owner(lookups->remotes, ask->repository);
+    bool is_direct = (ask->flags & REMOTE_ASK_DIRECT) != 0;
     struct lookup *lookup = lookup_find(lookups, ask, is_direct);
     uint64_t now = clock_monotonic_ms(), revision;
     struct digest logged;
@@ -363,8 +353,8 @@ size_t lookups_tags_at(struct lookups *lookups, const char *repository, const st
     return n;
 }
 
-bool lookups_is_backing_off(struct lookups *lookups, const char *repository,
-                            const struct digest *digest)
+const struct remote_answer *lookups_recent_failure(struct lookups *lookups, const char *repository,
+                                                   const struct digest *digest)
 {
     char reference[DIGEST_TEXT_MAX];
 
@@ -377,10 +367,10 @@ bool lookups_is_backing_off(struct lookups *lookups, const char *repository,
             clock_monotonic_ms() - lookup->answered_ms < lookup->answer->retry_s * 1000u &&
             strcmp(lookup->repository, repository) == 0 &&
             strcmp(lookup->reference, reference) == 0) {
-            return true;
+            return lookup->answer;
         }
     }
-    return false;
+    return NULL;
 }
 
 static bool manifest_names(const struct remote_answer *answer, const struct digest *digest,

@@ -27,6 +27,7 @@ struct lookup {
     char *repository;
     char reference[REMOTE_REFERENCE_MAX + 1];
     bool must_revalidate; /* The upstream must be asked: see REMOTE_ASK_REVALIDATE. */
+    bool is_patient;      /* The caller that started the fetch has set REMOTE_ASK_FRESH. */
     void *fetch;          /* Running request for the answer; NULL: none. */
     /* confirmed_ms: the log's time of the upstream's last answer. */
     uint64_t asked_ms, confirmed_ms;
@@ -64,9 +65,10 @@ const struct remote_answer *lookup_last(const struct lookup *lookup);
  * borrowed until the next change of a lookup. */
 size_t lookups_tags_at(struct lookups *lookups, const char *repository, const struct digest *digest,
                        struct bytes *out, size_t max);
-/* True if the upstream did not send this manifest, and it is too early to ask again. */
-bool lookups_is_backing_off(struct lookups *lookups, const char *repository,
-                            const struct digest *digest);
+/* The failure with which this node did not get the manifest, as long as it is too early to ask
+ * again; otherwise NULL. It is borrowed until the next change of a lookup. */
+const struct remote_answer *lookups_recent_failure(struct lookups *lookups, const char *repository,
+                                                   const struct digest *digest);
 /* The size of a blob, from a manifest that was served but could not be stored. False: no such
  * manifest refers to it. */
 bool lookups_blob_size(struct lookups *lookups, const char *repository, const struct digest *digest,

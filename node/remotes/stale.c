@@ -87,6 +87,7 @@ void lookup_serve_stale(struct lookup *lookup)
         lookup_stale_answer(lookup, ": its registry has not responded yet");
 
     if (answer != NULL) {
+        answer->is_local = true;
         lookup_answer_stale(lookup, answer);
     }
 }

@@ -1,9 +1,11 @@
 #include "node/remotes/mirrors/quarantines.h"
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/json.h"
 #include "base/log.h"
 #include "node/core/worker.h"
+#include "node/remotes/answer.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/table.h"
@@ -62,22 +64,24 @@ static void change_next(struct quarantines_fetch *fetch)
     control_propose(fetch->worker, &fetch->propose, proposed_cb);
 }
 
-static void listed_cb(struct upstream_request *request, enum error error, const struct reason *why)
+static void listed_cb(struct remote_ask *ask, const struct remote_answer *answer, uint64_t age_ms)
 {
-    struct quarantines_fetch *fetch = request->data;
+    struct quarantines_fetch *fetch = container_of(ask, struct quarantines_fetch, ask);
+    enum error error = answer->error;
     struct catalog_txn txn;
     json_t *list = NULL;
 
-    fetch->is_asking = false;
-    fetch->why = *why;
+    (void)age_ms;
+    fetch->why = answer->why;
     if (error == ERROR_NOT_FOUND || error == ERROR_UNAUTHORIZED) {
-        LOG_INFO("%s: cannot get the list of quarantines: %s", fetch->follower.mirror, why->text);
+        LOG_INFO("%s: cannot get the list of quarantines: %s", fetch->follower.mirror,
+                 answer->why.text);
         fetch_over(fetch);
         return;
     }
     if (error == OK) {
-        error = json_parse_foreign(request->answer.body, UPSTREAM_MANIFEST_MAX, JSON_TOKENS_MAX,
-                                   &list, &fetch->why);
+        error = json_parse_foreign(buffer_view(&answer->content), REMOTE_ANSWER_MAX,
+                                   JSON_TOKENS_MAX, &list, &fetch->why);
     }
     if (error == OK) {
         catalog_read(fetch->worker->catalog, &txn);
@@ -90,29 +94,19 @@ static void listed_cb(struct upstream_request *request, enum error error, const 
 }
 
 void quarantines_fetch_start(struct worker *worker, struct quarantines_fetch *fetch,
-                             const struct remote_record *remote,
-                             const struct hold_follower *follower, quarantines_fetch_cb cb)
+                             struct bytes remote, const struct hold_follower *follower,
+                             quarantines_fetch_cb cb)
 {
-    static const struct upstream_events events = {.done = listed_cb};
-    const struct upstream_ask ask = {.kind = UPSTREAM_DOCUMENT,
-                                     .repository = "",
-                                     .reference = "api/v1/holds?hidden=true",
-                                     .is_background = true};
     void *data = fetch->data;
 
-    *fetch = (struct quarantines_fetch){
-        .data = data, .worker = worker, .cb = cb, .follower = *follower, .is_asking = true};
-    fetch->request.data = fetch->propose.data = fetch;
+    *fetch =
+        (struct quarantines_fetch){.data = data, .worker = worker, .cb = cb, .follower = *follower};
+    fetch->propose.data = fetch;
     buffer_init(&fetch->changes, HOLD_CHANGES_MAX * sizeof(struct hold_change));
-    upstream_start(worker, remote, &fetch->request, &ask, &events);
+    remote_ask_document(worker, &fetch->ask, remote, "api/v1/holds?hidden=true", listed_cb);
 }
 
 void quarantines_fetch_cancel(struct quarantines_fetch *fetch)
 {
     fetch->is_canceled = true;
-    if (fetch->is_asking) { /* Otherwise the log answers soon. */
-        fetch->is_asking = false;
-        upstream_cancel(&fetch->request);
-        fetch_over(fetch);
-    }
 }

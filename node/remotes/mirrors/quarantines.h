@@ -1,9 +1,10 @@
 #ifndef NODE_REMOTES_MIRRORS_QUARANTINES_H
 #define NODE_REMOTES_MIRRORS_QUARANTINES_H
 
+#include "base/bytes.h"
 #include "base/error.h"
 #include "node/core/control/control.h"
-#include "node/remotes/upstream/upstream.h"
+#include "node/remotes/ask.h"
 #include "promotion/holds/followed_holds.h"
 
 #include <stdbool.h>
@@ -28,18 +29,18 @@ struct quarantines_fetch {
     struct hold_follower follower;
     struct buffer changes; /* struct hold_change, ... */
     size_t next;
-    struct upstream_request request;
+    struct remote_ask ask;
     struct control_propose propose;
-    bool is_asking, is_canceled;
+    bool is_canceled;
     bool has_failed; /* The log has refused a change. */
 };
 
 /* remote: needed only during the call; the follower's texts until the callback, which never runs
  * inside the call. */
 void quarantines_fetch_start(struct worker *worker, struct quarantines_fetch *fetch,
-                             const struct remote_record *remote,
-                             const struct hold_follower *follower, quarantines_fetch_cb cb);
-/* End it soon. The callback may run inside the call. */
+                             struct bytes remote, const struct hold_follower *follower,
+                             quarantines_fetch_cb cb);
+/* The node is stopping: end it as soon as the current request has ended. */
 void quarantines_fetch_cancel(struct quarantines_fetch *fetch);
 
 #endif

@@ -1,5 +1,6 @@
 #include "node/remotes/mirrors/receipts.h"
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
@@ -8,12 +9,12 @@
 #include "base/memory.h"
 #include "node/core/control/control.h"
 #include "node/core/worker.h"
+#include "node/remotes/answer.h"
 #include "node/remotes/mirrors/receipt.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/mirrors/receipts.h"
-#include "store/catalog/remotes/remotes.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -23,8 +24,7 @@
 /*   list the image's promotions there --> for each: get its receipt --> check it --> log
  *
  * Receipts that the other cluster refuses, or that are not valid, are skipped with a log message.
- * Every other failure ends the fetch. Cancelling ends a request at once, but waits for the log. The
- * fetch owns the list of promotions until its callback. */
+ * Every other failure ends the fetch. The fetch owns the list of promotions until its callback. */
 
 static void promotion_next(struct receipts_fetch *fetch);
 
@@ -44,23 +44,9 @@ static void fetch_fail(struct receipts_fetch *fetch, enum error error, const str
 
 /* --- asking the other cluster ----------------------------------------------------------------- */
 
-static void ask(struct receipts_fetch *fetch, const char *path,
-                const struct upstream_events *events)
+static void ask_for(struct receipts_fetch *fetch, const char *path, remote_ask_cb cb)
 {
-    const struct upstream_ask question = {
-        .kind = UPSTREAM_DOCUMENT, .repository = "", .reference = path, .is_background = true};
-    struct remote_record remote;
-    struct catalog_txn txn;
-
-    catalog_read(fetch->worker->catalog, &txn);
-    fetch->is_asking = catalog_remote(&txn, bytes_of_string(fetch->remote), &remote) == OK;
-    if (fetch->is_asking) {
-        upstream_start(fetch->worker, &remote, &fetch->request, &question, events);
-    }
-    catalog_read_end(&txn);
-    if (!fetch->is_asking) {
-        fetch_fail(fetch, ERROR_NOT_FOUND, &(struct reason){"the remote was removed"});
-    }
+    remote_ask_document(fetch->worker, &fetch->ask, bytes_of_string(fetch->remote), path, cb);
 }
 
 /* True if the other cluster refused the request, rather than not answering. */
@@ -126,28 +112,30 @@ static enum error check(const struct receipts_fetch *fetch, const struct read_re
                : fail(why, ERROR_INVALID, "it belongs to another promotion");
 }
 
-static void receipt_cb(struct upstream_request *request, enum error error, const struct reason *why)
+static void receipt_cb(struct remote_ask *ask, const struct remote_answer *answer, uint64_t age_ms)
 {
-    struct receipts_fetch *fetch = request->data;
+    struct receipts_fetch *fetch = container_of(ask, struct receipts_fetch, ask);
+    struct bytes body = buffer_view(&answer->content);
+    enum error error = answer->error;
     struct read_receipt content = {.statement = NULL};
-    struct reason problem = *why;
+    struct reason problem = answer->why;
 
-    fetch->is_asking = false;
-    if (error != OK && !is_refusal(error)) {
-        fetch_fail(fetch, error, why);
+    (void)age_ms;
+    if (fetch->is_canceled || (error != OK && !is_refusal(error))) {
+        fetch_fail(fetch, error, &problem);
         return;
     }
-    if (error == OK && request->answer.body.size > RECEIPT_SIZE_MAX) {
+    if (error == OK && body.size > RECEIPT_SIZE_MAX) {
         error = fail(&problem, ERROR_TOO_LARGE, "it has more than %u bytes", RECEIPT_SIZE_MAX);
     }
     if (error == OK) {
-        error = receipt_read(request->answer.body, &content, &problem);
+        error = receipt_read(body, &content, &problem);
     }
     if (error == OK) {
         error = check(fetch, &content, &problem);
     }
     if (error == OK) {
-        propose(fetch, &content, request->answer.body);
+        propose(fetch, &content, body);
     } else {
         LOG_INFO("%s: the receipt of promotion %s was not copied: %s", fetch->remote,
                  current(fetch), problem.text);
@@ -182,7 +170,6 @@ static bool is_wanted(const struct receipts_fetch *fetch)
 
 static void promotion_next(struct receipts_fetch *fetch)
 {
-    static const struct upstream_events events = {.done = receipt_cb};
     char path[64 + PROMOTION_ID_SIZE];
 
     while (fetch->next < json_array_size(fetch->promotions) && !is_wanted(fetch)) {
@@ -193,19 +180,20 @@ static void promotion_next(struct receipts_fetch *fetch)
         return;
     }
     snprintf(path, sizeof path, "api/v1/promotions/%s/receipt", current(fetch));
-    ask(fetch, path, &events);
+    ask_for(fetch, path, receipt_cb);
 }
 
-static void image_cb(struct upstream_request *request, enum error error, const struct reason *why)
+static void image_cb(struct remote_ask *ask, const struct remote_answer *answer, uint64_t age_ms)
 {
-    struct receipts_fetch *fetch = request->data;
+    struct receipts_fetch *fetch = container_of(ask, struct receipts_fetch, ask);
+    struct bytes body = buffer_view(&answer->content);
+    enum error error = answer->error;
     json_t *about = NULL;
-    struct reason problem = *why;
+    struct reason problem = answer->why;
 
-    fetch->is_asking = false;
+    (void)age_ms;
     if (error == OK) {
-        error = json_parse_foreign(request->answer.body, UPSTREAM_MANIFEST_MAX, JSON_TOKENS_MAX,
-                                   &about, &problem);
+        error = json_parse_foreign(body, REMOTE_ANSWER_MAX, JSON_TOKENS_MAX, &about, &problem);
     }
     if (error == OK) {
         fetch->promotions = json_incref(json_object_get(about, "promotions"));
@@ -222,24 +210,17 @@ static void image_cb(struct upstream_request *request, enum error error, const s
 void receipts_fetch_start(struct worker *worker, struct receipts_fetch *fetch, const char *remote,
                           const struct digest *image, receipts_fetch_cb cb)
 {
-    static const struct upstream_events events = {.done = image_cb};
     void *data = fetch->data;
     char digest[DIGEST_TEXT_MAX], path[32 + DIGEST_TEXT_MAX];
 
     *fetch = (struct receipts_fetch){.data = data, .worker = worker, .cb = cb};
-    fetch->request.data = fetch;
     snprintf(fetch->remote, sizeof fetch->remote, "%s", remote);
     digest_format(image, digest);
     snprintf(path, sizeof path, "api/v1/digests/%s", digest);
-    ask(fetch, path, &events);
+    ask_for(fetch, path, image_cb);
 }
 
 void receipts_fetch_cancel(struct receipts_fetch *fetch)
 {
     fetch->is_canceled = true;
-    if (fetch->is_asking) { /* Otherwise the log answers soon. */
-        fetch->is_asking = false;
-        upstream_cancel(&fetch->request);
-        fetch_fail(fetch, ERROR_CANCELED, &(struct reason){"this node is stopping"});
-    }
 }

@@ -4,7 +4,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "node/core/control/control.h"
-#include "node/remotes/upstream/upstream.h"
+#include "node/remotes/ask.h"
 #include "store/catalog/mirrors/mirrors.h"
 
 #include <jansson.h>
@@ -20,7 +20,7 @@ struct worker;
 
 typedef void (*receipts_fetch_cb)(struct receipts_fetch *fetch);
 
-/* Kept by its owner until the callback, or receipts_fetch_cancel(). */
+/* Kept by its owner until the callback. */
 struct receipts_fetch {
     void *data; /* The owner's. */
     /* OK even if the other cluster refuses a receipt, which is logged. */
@@ -32,15 +32,15 @@ struct receipts_fetch {
     char remote[MIRROR_NAME_MAX + 1];
     json_t *promotions; /* The image's, as listed by the other cluster. */
     size_t next;
-    struct upstream_request request;
+    struct remote_ask ask;
     struct control_propose propose;
-    bool is_asking, is_canceled;
+    bool is_canceled;
 };
 
-/* The callback may run inside the call. */
+/* The callback never runs inside the call. */
 void receipts_fetch_start(struct worker *worker, struct receipts_fetch *fetch, const char *remote,
                           const struct digest *image, receipts_fetch_cb cb);
-/* End it soon. The callback may run inside the call. */
+/* The node is stopping: end it as soon as the current request has ended. */
 void receipts_fetch_cancel(struct receipts_fetch *fetch);
 
 #endif

@@ -30,7 +30,6 @@
 #include "node/remotes/mirrors/quarantines.h"
 #include "node/remotes/mirrors/receipts.h"
 #include "node/remotes/tags.h"
-#include "node/remotes/upstream/upstream.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/mirrors/mirrored.h"
@@ -79,7 +78,7 @@ struct sync {
     struct reason trouble; /* The first failure. */
     /* The requests under way. */
     union {
-        struct upstream_request repositories;
+        struct remote_list repositories;
         struct quarantines_fetch quarantines;
         struct remote_list tags;
         struct remote_tag_request tag;
@@ -196,25 +195,22 @@ static void report_repositories(struct sync *sync, const json_t *list)
     free(names);
 }
 
-static void repositories_cb(struct upstream_request *request, enum error error,
-                            const struct reason *why)
+static void repositories_cb(struct remote_list *request)
 {
     struct sync *sync = request->data;
-    json_t *list = json_incref(request->answer.list);
 
     if (sync->is_canceled) {
         sync_over(sync);
-    } else {
-        if (error != OK) {
-            note_trouble(sync, "the registry does not list its repositories", why);
-        } else if (request->answer.is_cut) {
-            note_trouble(sync, "",
-                         &(struct reason){"the registry has more repositories than can be listed: "
-                                          "list them without a pattern"});
-        }
-        report_repositories(sync, error == OK ? list : NULL);
+        return;
     }
-    json_decref(list);
+    if (request->error != OK) {
+        note_trouble(sync, "the registry does not list its repositories", &request->why);
+    } else if (request->warning[0] != '\0') {
+        note_trouble(sync, "",
+                     &(struct reason){"the registry has more repositories than can be listed: "
+                                      "list them without a pattern"});
+    }
+    report_repositories(sync, request->list);
 }
 
 /* --- tags ------------------------------------------------------------------------------------- */
@@ -497,8 +493,6 @@ static void quarantines_cb(struct quarantines_fetch *fetch)
 /* Read the mirror, and start the first request. Returns false if there is nothing to sync. */
 static bool begin(struct sync *sync)
 {
-    static const struct upstream_events events = {.done = repositories_cb};
-    struct upstream_ask ask = {.kind = UPSTREAM_REPOSITORIES, .is_background = true};
     char namespace[REMOTE_TEXT_MAX + 1];
     struct bytes name = bytes_of_string(sync->plan.mirror);
     const struct remote_settings *settings = NULL;
@@ -526,16 +520,16 @@ static bool begin(struct sync *sync)
         sync->fresh_ms = is_there ? settings->fresh_ms : 0;
     }
     if (is_there && strcmp(sync->plan.repository, MIRROR_LIST) == 0) {
-        ask.repository = choose_namespace(&sync->settings, namespace);
-        sync->request.repositories = (struct upstream_request){.data = sync};
-        upstream_start(sync->worker, &remote, &sync->request.repositories, &ask, &events);
+        sync->request.repositories = (struct remote_list){.data = sync};
+        remote_repositories(sync->worker, &sync->request.repositories, remote.name,
+                            choose_namespace(&sync->settings, namespace), repositories_cb);
     } else if (is_there && sync->settings.is_followed) {
         const struct hold_follower follower = {sync->plan.mirror, sync->plan.repository,
                                                sync->plan.now_ms};
 
         sync->step = STEP_QUARANTINES;
         sync->request.quarantines.data = sync;
-        quarantines_fetch_start(sync->worker, &sync->request.quarantines, &remote, &follower,
+        quarantines_fetch_start(sync->worker, &sync->request.quarantines, remote.name, &follower,
                                 quarantines_cb);
     } else if (is_there) {
         list_tags(sync);
@@ -572,9 +566,6 @@ void sync_cancel(struct sync *sync)
         quarantines_fetch_cancel(&sync->request.quarantines);
     } else if (sync->step == STEP_RECEIPTS) {
         receipts_fetch_cancel(&sync->request.receipts);
-    } else if (sync->step == STEP_LIST && strcmp(sync->plan.repository, MIRROR_LIST) == 0) {
-        upstream_cancel(&sync->request.repositories);
-        sync_over(sync);
     } else if (sync->step == STEP_WAIT && !uv_is_closing((uv_handle_t *)&sync->backoff)) {
         backoff_cb(&sync->backoff);
     }

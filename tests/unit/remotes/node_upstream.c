@@ -230,6 +230,43 @@ static void test_login__a_service_that_is_down(void **state)
     assert_int_equal(count(&fixture->registry, "GET "), 1);
 }
 
+static void test_failures__are_final_only_if_every_node_would_get_them(void **state)
+{
+    static const char basic[] = "401 Unauthorized\r\nWWW-Authenticate: Basic realm=\"x\"";
+    static const struct {
+        const char *settings, *status, *body;
+        bool is_final;
+    } cases[] = {
+        {"", "404 Not Found", NULL, true},
+        {"", "503 Service Unavailable", NULL, true},
+        {"", "429 Too Many Requests\r\nRetry-After: 60", NULL, true},
+        {"", "412 Precondition Failed", NULL, true},
+        {"", basic, NULL, true},
+        {",\"offline\":true", "200 OK", MANIFEST, true},
+        {"", "", NULL, false},
+        {"", "200 OK", "<html>This site is blocked.</html>", false},
+        {",\"credentials\":\"login\"", basic, NULL, false},
+        {",\"credentials\":\"missing\"", basic, NULL, false},
+    };
+    const struct upstream_ask ask = {UPSTREAM_MANIFEST, "app", "1.0", 0, 0, false};
+    struct fixture *fixture = *state;
+
+    write_login(fixture, "me:secret", 0600);
+    fixture->registry.replies = fixture->rows[0];
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        set_remote(fixture, cases[i].settings);
+        fixture->rows[0][0] = (struct small_reply){"", NULL, cases[i].status, cases[i].body, 0};
+        for (unsigned n = 0; n < 7; n++) { /* The later requests meet the pause, if there is one. */
+            struct asked asked;
+
+            ask_all(fixture, &asked, &ask);
+            assert_int_not_equal(asked.error, OK);
+            assert_int_equal(asked.request.answer.is_final, cases[i].is_final);
+            forget(&asked);
+        }
+    }
+}
+
 static void test_login__from_a_program(void **state)
 {
     struct fixture *fixture = *state;
@@ -319,6 +356,7 @@ int main(void)
         CASE(test_login__credentials_go_to_the_upstream_and_named_hosts_only),
         CASE(test_login__a_refusal),
         CASE(test_login__a_service_that_is_down),
+        CASE(test_failures__are_final_only_if_every_node_would_get_them),
         CASE(test_login__from_a_program),
         CASE(test_redirect__takes_no_login_along),
         CASE(test_redirect__not_to_where_requests_may_not_go),
