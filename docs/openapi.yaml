@@ -3260,7 +3260,9 @@ paths:
       operationId: listRemotes
       tags: [Remotes]
       x-caisson-right: admin
-      parameters: [{$ref: '#/components/parameters/nodes'}]
+      parameters:
+        - {$ref: '#/components/parameters/nodes'}
+        - {name: probe, in: query, schema: {type: boolean}, description: "Let every node contact every upstream registry now, and add the results as \"nodes\" to each state"}
       responses:
         '200':
           description: All remotes
@@ -3461,7 +3463,7 @@ paths:
   /api/v1/remotes/{remote}/check:
     parameters: [{$ref: '#/components/parameters/remote'}]
     post:
-      summary: Test each step of a pull from the upstream registry, without caching anything
+      summary: Test each step of a pull from the upstream registry on every node, without caching anything
       operationId: checkRemote
       tags: [Remotes]
       x-caisson-right: admin
@@ -3477,9 +3479,11 @@ paths:
                 type: object
                 required: [ok, steps]
                 properties:
-                  ok: {type: boolean, description: Whether all steps worked}
+                  ok: {type: boolean, description: Whether all steps worked on all nodes that could be asked}
+                  nodes: {$ref: '#/components/schemas/RemoteNodes'}
                   steps:
                     type: array
+                    description: Those of a node that failed, or else of the queried node
                     items: {type: object, required: [step, ok, text], properties: {step: {type: string}, ok: {type: boolean}, text: {type: string}}}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/webhooks/{webhook}/test:
@@ -6577,6 +6581,17 @@ components:
               required: [since, by, reason]
               properties: {since: {type: string, format: date-time}, by: {type: string}, reason: {type: string}}
             ending: {type: boolean, description: It is being removed}
+            nodes: {$ref: '#/components/schemas/RemoteNodes'}
+    RemoteNodes:
+      type: array
+      description: The result of a fresh request from each node to the upstream registry
+      items:
+        type: object
+        required: [node, ok]
+        properties:
+          node: {type: string}
+          ok: {type: boolean, nullable: true, description: Null if the node could not be asked}
+          trouble: {type: string}
     RemoteImage:
       type: object
       required: [repository]

@@ -11,6 +11,7 @@
 #include "cli/doctor/cluster.h"
 #include "cli/doctor/findings.h"
 #include "cli/doctor/gc_waiting.h"
+#include "cli/doctor/remotes.h"
 #include "cli/member_labels.h"
 #include "cli/output.h"
 #include "cli/quantity.h"

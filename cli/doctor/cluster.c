@@ -730,35 +730,6 @@ void failures_find(const json_t *answer, const json_t *directories, struct findi
     }
 }
 
-void remotes_find(const json_t *answer, struct findings *out)
-{
-    json_t *remote;
-    size_t i;
-
-    json_array_foreach(json_object_get(answer, "remotes"), i, remote)
-    {
-        const json_t *state = json_object_get(remote, "state");
-        const char *trouble = json_member_string(state, "trouble");
-
-        if (json_is_true(json_object_get(remote, "offline"))) {
-            findings_add(out, FINDING_GOOD, "remote", "%s is offline, as configured",
-                         name_of(remote));
-        } else if (json_is_false(json_object_get(state, "up")) || trouble != NULL) {
-            findings_add(out, FINDING_BAD, "remote", "the registry behind %s: %s", name_of(remote),
-                         trouble != NULL ? trouble : "it does not respond");
-            findings_fix(out, "caisson remote test %s/IMAGE shows the failing step.",
-                         name_of(remote));
-        } else if (json_object_get(state, "up") == NULL) {
-            findings_add(out, FINDING_GOOD, "remote",
-                         "%s was not contacted recently; test it with caisson remote test %s/IMAGE",
-                         name_of(remote), name_of(remote));
-            findings_mark_skipped(out);
-        } else {
-            findings_add(out, FINDING_GOOD, "remote", "%s answers", name_of(remote));
-        }
-    }
-}
-
 void mirrors_find(const json_t *answer, struct findings *out)
 {
     json_t *mirror;

@@ -27,12 +27,11 @@ size_t cluster_count_active(const json_t *cluster);
 /* Are its only problems those that the nodes' next reports may end, as after a start? */
 bool cluster_is_settling(const json_t *cluster);
 /* For GET /api/v1/read-only, /api/v1/quotas?used=95, /api/v1/directories,
- * /api/v1/remotes?nodes=all, /api/v1/mirrors and /api/v1/robots. */
+ * /api/v1/mirrors and /api/v1/robots. */
 void frozen_find(const json_t *answer, struct findings *out);
 void quotas_find(const json_t *answer, struct findings *out);
 /* Directories may have a "problem" that was found just now. */
 void directories_find(const json_t *answer, struct findings *out);
-void remotes_find(const json_t *answer, struct findings *out);
 void mirrors_find(const json_t *answer, struct findings *out);
 void robots_find(const json_t *answer, struct findings *out);
 /* For GET /api/v1/access/failures. A failure does not say whether its source is a directory or an

@@ -23,6 +23,7 @@
 #include "cli/doctor/member_tls.h"
 #include "cli/doctor/openness.h"
 #include "cli/doctor/patterns.h"
+#include "cli/doctor/remotes.h"
 #include "cli/doctor/scans.h"
 #include "cli/doctor/trusted_roots.h"
 #include "cli/doctor/webhooks.h"
@@ -248,7 +249,7 @@ static void ask_with_quorum(const struct cli_client *client, const json_t *clust
         {"/api/v1/promotions?state=open&order=newest&n=100", trusted_root_refusals_find},
         {"/api/v1/unmatched-patterns", patterns_find},
         {.ask = ask_logins},
-        {"/api/v1/remotes?nodes=all", remotes_find},
+        {"/api/v1/remotes?nodes=all&probe=true", remotes_find},
         {"/api/v1/mirrors", mirrors_find},
         {"/api/v1/scans?n=0", scans_find},
         {"/api/v1/exceptions", exceptions_find, .is_filtered = true},

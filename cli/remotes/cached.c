@@ -10,6 +10,7 @@
 #include "cli/image_argument.h"
 #include "cli/options.h"
 #include "cli/output.h"
+#include "cli/remotes/nodes.h"
 #include "cli/remotes/remote.h"
 #include "cli/report.h"
 #include "cli/table.h"
@@ -70,7 +71,34 @@ static json_t *image_body(const char *image)
 
 static void ok_cell(struct cli_table *table, const json_t *is_ok)
 {
-    cli_table_cell(table, "%s", json_is_true(is_ok) ? "ok" : "FAILED");
+    if (json_is_boolean(is_ok)) {
+        cli_table_cell(table, "%s", json_is_true(is_ok) ? "ok" : "FAILED");
+    } else {
+        cli_table_cell(table, "unknown");
+    }
+}
+
+static void print_nodes(const json_t *nodes)
+{
+    static const struct cli_column columns[] = {
+        {"NODE", "node"},
+        {"", "ok", ok_cell},
+        {"PROBLEM", "trouble"},
+        {0},
+    };
+    struct remote_nodes found;
+
+    remote_nodes_read(nodes, &found);
+    if (!cli_is_quiet()) {
+        cli_line("%s", "");
+        cli_table_list(columns, nodes);
+    }
+    if (found.unknown[0] != '\0') {
+        cli_note(REMOTE_NODE_UNKNOWN, found.unknown);
+    }
+    if (found.failed[0] != '\0' && found.has_good) {
+        cli_note(REMOTE_NODE_ADVICE, found.failed);
+    }
 }
 
 static void print_check(const json_t *body)
@@ -83,6 +111,9 @@ static void print_check(const json_t *body)
     };
 
     cli_table_list(columns, json_object_get(body, "steps"));
+    if (json_array_size(json_object_get(body, "nodes")) > 1) {
+        print_nodes(json_object_get(body, "nodes"));
+    }
 }
 
 static int judge_check(const json_t *reply)
@@ -340,9 +371,10 @@ const struct cli_command cli_cached_commands[] = {
     {"remote test", CLI_NEW, "test a pull from the upstream registry",
      "Usage: caisson remote test NAME/REPOSITORY[:TAG]\n"
      "\n"
-     "Tests each step of a pull (login, tag, manifest and content), but stores\n"
-     "nothing. A registry with rate limits may count the test as two pulls. The exit\n"
-     "code is 1 if a step failed.\n"
+     "Tests each step of a pull (login, tag, manifest and content) on every node, but\n"
+     "stores nothing. A registry with rate limits may count two pulls for each node.\n"
+     "The exit code is 1 if a step failed on any node. A node that cannot be asked is\n"
+     "listed as unknown.\n"
      "\n"
      "Example:\n  caisson remote test hub/library/nginx\n",
      CLI_ACTION(run_test, ONE_IMAGE)},

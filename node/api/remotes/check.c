@@ -5,11 +5,15 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/mailbox.h"
+#include "base/memory.h"
 #include "base/text/document.h"
 #include "node/api/operation.h"
+#include "node/api/remotes/probe.h"
 #include "node/api/remotes/remotes.h"
+#include "node/core/peers/peers.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
+#include "node/http/handler/ask_members.h"
 #include "node/http/remote_name.h"
 #include "node/http/response.h"
 #include "node/remotes/tags.h"
@@ -21,6 +25,7 @@
 #include "store/catalog/table.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 
 /* The image to check: {"repository": "library/nginx", "tag": "latest"}. */
 struct target {
@@ -121,7 +126,8 @@ enum check_step { CHECK_TAG, CHECK_MANIFEST, CHECK_IMAGE, CHECK_BLOB, CHECK_REFE
 
 struct check {
     struct exchange *exchange;
-    struct worker *worker; /* The worker that runs the exchange. */
+    struct worker *worker;             /* The worker that runs the exchange. */
+    void (*done)(struct check *check); /* Runs on that worker. */
     struct task task;
     struct target target;
     struct upstream_request request;
@@ -131,13 +137,6 @@ struct check {
     json_t *steps;
     bool has_failed;
 };
-
-static void check_release(void *data)
-{
-    struct check *check = data;
-
-    json_decref(check->steps);
-}
 
 static void check_note(struct check *check, bool is_ok, json_t *text_taken)
 {
@@ -153,8 +152,7 @@ static void answer_run(struct task *task)
     struct check *check = container_of(task, struct check, task);
     struct exchange *exchange = check->exchange;
 
-    exchange_answer_json(exchange, 200,
-                         json_pack("{s:b, s:O}", "ok", !check->has_failed, "steps", check->steps));
+    check->done(check);
     exchange_release(exchange);
 }
 
@@ -277,7 +275,7 @@ static void check_ask(struct check *check, const struct remote_record *remote)
                                .reference = check->target.tag};
 
     if (check->step == CHECK_TAG) {
-        upstream_forget_login(check->worker->first, remote); /* A token says nothing about now. */
+        upstream_start_afresh(check->worker->first, remote);
     } else {
         digest_format(check->step == CHECK_REFERRERS ? &check->image : &check->next, digest);
         ask.reference = digest;
@@ -316,27 +314,165 @@ static void check_run(struct task *task)
     check_continue(container_of(task, struct check, task));
 }
 
-static enum error check_read(struct api_call *call)
+/* check->target must be set. */
+static void check_start(struct check *check, struct exchange *exchange,
+                        void (*done)(struct check *check))
 {
-    struct check *check = call->state;
-
-    return target_read(call, &check->target);
-}
-
-static void check_start(struct api_call *call)
-{
-    struct check *check = call->state;
-
-    check->exchange = call->exchange;
-    check->worker = call->worker;
+    check->exchange = exchange;
+    check->worker = exchange_worker(exchange);
+    check->done = done;
     check->steps = json_array();
     check->task.run = check_run;
-    exchange_hold(call->exchange);
+    exchange_hold(exchange);
     mailbox_post(&check->worker->first->mailbox, &check->task);
 }
 
+static json_t *check_json(const struct check *check)
+{
+    return json_pack("{s:b, s:O}", "ok", !check->has_failed, "steps", check->steps);
+}
+
+/* --- the check for another member ------------------------------------------------------------- */
+
+static void answer_peer(struct check *check)
+{
+    exchange_answer_json(check->exchange, 200, check_json(check));
+    json_decref(check->steps);
+    free(check);
+}
+
+void check_get_for_peer(struct exchange *exchange)
+{
+    struct bytes repository, tag;
+    struct check *check;
+
+    if (!exchange_query(exchange, "repository", 0, &repository) ||
+        !exchange_query(exchange, "tag", 0, &tag) || !repository_name_is_valid(repository) ||
+        !tag_is_valid(tag)) {
+        exchange_fail(exchange, ERROR_INVALID, &(struct reason){"repository or tag is not valid"});
+        return;
+    }
+    check = memory_zero(sizeof *check);
+    snprintf(check->target.repository, sizeof check->target.repository, BYTES_FMT,
+             BYTES_ARG(repository));
+    snprintf(check->target.tag, sizeof check->target.tag, BYTES_FMT, BYTES_ARG(tag));
+    check_start(check, exchange, answer_peer);
+}
+
+/* --- the checks of all nodes ------------------------------------------------------------------ */
+
+#define CHECK_SIZE_MAX (64u * 1024) /* The size limit for one member's answer. */
+#define CHECK_MS       120000u      /* Each step can take until its timeout. */
+
+struct checks {
+    struct check own;
+    json_t *nodes;        /* [{"node", "ok", "trouble"}] */
+    json_t *failed_steps; /* The steps of a node that failed; NULL: none did. */
+    unsigned n_pending;
+};
+
+static struct checks *checks_of(struct exchange *exchange)
+{
+    return api_call_of(exchange)->state;
+}
+
+static const char *first_failure(const json_t *steps)
+{
+    for (size_t i = 0; i < json_array_size(steps); i++) {
+        if (json_is_false(json_object_get(json_array_get(steps, i), "ok"))) {
+            return json_member_string(json_array_get(steps, i), "text");
+        }
+    }
+    return NULL;
+}
+
+/* result: NULL if the member did not answer. */
+static void note_node(struct exchange *exchange, uint64_t member, const json_t *result)
+{
+    struct checks *checks = checks_of(exchange);
+    struct worker *worker = exchange_worker(exchange);
+    struct peer_name name = peers_name(worker->peers, member);
+    json_t *ok = json_object_get(result, "ok"), *steps = json_object_get(result, "steps");
+
+    if (member != peers_self(worker->peers) && !member_contacts_upstreams(worker, member)) {
+        return;
+    }
+    node_results_add(checks->nodes, json_pack("{s:s, s:O?, s:s*}", "node", name.text, "ok", ok,
+                                              "trouble", first_failure(steps)));
+    if (json_is_false(ok) && checks->failed_steps == NULL) {
+        checks->failed_steps = json_incref(steps);
+    }
+}
+
+static void part_done(struct exchange *exchange)
+{
+    struct checks *checks = checks_of(exchange);
+    bool is_ok = checks->failed_steps == NULL;
+
+    if (--checks->n_pending == 0) {
+        exchange_answer_json(exchange, 200,
+                             json_pack("{s:b, s:O, s:O}", "ok", is_ok, "steps",
+                                       is_ok ? checks->own.steps : checks->failed_steps, "nodes",
+                                       checks->nodes));
+    }
+}
+
+static void own_done(struct check *check)
+{
+    json_t *result = check_json(check);
+
+    note_node(check->exchange, peers_self(check->worker->peers), result);
+    json_decref(result);
+    part_done(check->exchange);
+}
+
+static void member_answered(struct exchange *exchange, uint64_t member, const struct bytes *text)
+{
+    json_t *result = NULL;
+    struct reason why;
+
+    if (text == NULL || json_parse(*text, CHECK_SIZE_MAX, &result, &why) != OK) {
+        result = NULL;
+    }
+    note_node(exchange, member, result);
+    json_decref(result);
+}
+
+static void checks_release(void *data)
+{
+    struct checks *checks = data;
+
+    json_decref(checks->own.steps);
+    json_decref(checks->nodes);
+    json_decref(checks->failed_steps);
+}
+
+static enum error checks_read(struct api_call *call)
+{
+    struct checks *checks = call->state;
+
+    return target_read(call, &checks->own.target);
+}
+
+static void checks_start(struct api_call *call)
+{
+    struct checks *checks = call->state;
+    char target[64 + sizeof(struct target)];
+
+    snprintf(target, sizeof target, "/internal/v1/remote/check?repository=%s&tag=%s",
+             checks->own.target.repository, checks->own.target.tag);
+    checks->nodes = json_array();
+    checks->n_pending = 2;
+    check_start(&checks->own, call->exchange, own_done);
+    ask_members(call->exchange, &(struct ask_members){.target = target,
+                                                      .answer_max = CHECK_SIZE_MAX,
+                                                      .idle_ms = CHECK_MS,
+                                                      .answered = member_answered,
+                                                      .done = part_done});
+}
+
 const struct api_operation remote_check = {.body = API_BODY_JSON,
-                                           .state_size = sizeof(struct check),
-                                           .state_release = check_release,
-                                           .view = check_read,
-                                           .then = check_start};
+                                           .state_size = sizeof(struct checks),
+                                           .state_release = checks_release,
+                                           .view = checks_read,
+                                           .then = checks_start};

@@ -66,6 +66,19 @@ void health_merge(json_t *health, json_t *theirs)
     }
 }
 
+void health_set_nodes(json_t *health, const char *remote, json_t *nodes_taken)
+{
+    if (json_object_get(health, remote) == NULL) {
+        json_object_set_new(health, remote, json_object());
+    }
+    json_object_set_new(json_object_get(health, remote), "nodes", nodes_taken);
+}
+
+void health_free(void *health)
+{
+    json_decref(health);
+}
+
 void health_show(const json_t *health, struct bytes remote, uint64_t now_ms, json_t *state)
 {
     char name[REMOTE_NAME_MAX + 1];
@@ -74,7 +87,10 @@ void health_show(const json_t *health, struct bytes remote, uint64_t now_ms, jso
 
     snprintf(name, sizeof name, "%.*s", BYTES_ARG(remote));
     one = json_object_get(health, name);
-    if (one == NULL) {
+    if (json_object_get(one, "nodes") != NULL) {
+        json_object_set(state, "nodes", json_object_get(one, "nodes"));
+    }
+    if (json_object_get(one, "up") == NULL) {
         return;
     }
     json_object_set_new(state, "up", json_boolean(json_is_true(json_object_get(one, "up"))));

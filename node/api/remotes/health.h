@@ -25,8 +25,12 @@ json_t *health_here(struct worker *worker);
 /* Add the results of another node, which may be any JSON. The latest result counts: a later success
  * at any node ends a failure. Changes theirs. */
 void health_merge(json_t *health, json_t *theirs);
-/* Add "up", "trouble", "limit_remaining" and "answered", the time of the last success, to the state
- * of a remote in the API; nothing if no node has a result. */
+/* Set the results of probe.h: [{"node", "ok", "trouble"}]. */
+void health_set_nodes(json_t *health, const char *remote, json_t *nodes_taken);
+/* For exchange_set_data(). */
+void health_free(void *health);
+/* Add "nodes", "up", "trouble", "limit_remaining" and "answered", the time of the last success, to
+ * the state of a remote in the API; nothing if no node has a result. */
 void health_show(const json_t *health, struct bytes remote, uint64_t now_ms, json_t *state);
 void health_get_for_peer(struct exchange *exchange);
 

@@ -10,6 +10,7 @@
 #include "node/access/wanted.h"
 #include "node/api/operation.h"
 #include "node/api/remotes/health.h"
+#include "node/api/remotes/probe.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/ask_members.h"
@@ -166,5 +167,7 @@ const struct route routes_remotes[] = {
 
 const struct route routes_health_of_peers[] = {
     ROUTE(HTTP_GET_, "/internal/v1/remotes", ACCESS_PEER, health_get_for_peer),
+    ROUTE(HTTP_GET_, "/internal/v1/remote/probes", ACCESS_PEER, probes_get_for_peer),
+    ROUTE(HTTP_GET_, "/internal/v1/remote/check", ACCESS_PEER, check_get_for_peer),
     {0},
 };

@@ -15,6 +15,7 @@
  *                                            {"since", "by", "reason"}, "ending", "barred"}
  *   both with ?nodes=all                     "up" to "answered" from all nodes instead of
  *                                            this one (node/api/remotes/health.h)
+ *   the list with ?probe=true                "nodes" in each state (node/api/remotes/probe.h)
  *   PUT    /api/v1/remotes/{remote}          settings; 200 with the REMOTE
  *   DELETE /api/v1/remotes/{remote}          with all its content; 204
  *   PUT    /api/v1/remotes/{remote}/freeze   {"reason"}: stop updating tags; 204
@@ -30,7 +31,8 @@
  *   POST   /api/v1/remotes/{remote}/refresh  {"repository", "tag"}: ask the upstream now; 200
  *                                            {"repository", "tag", "digest", "warning"}
  *   POST   /api/v1/remotes/{remote}/check    {"repository", "tag"}: does the upstream work? 200
- *                                            {"ok", "steps": [{"step", "ok", "text"}]}
+ *                                            {"ok", "steps": [{"step", "ok", "text"}], "nodes":
+ *                                            [{"node", "ok", "trouble"}]}
  *
  * "repository" is without the remote's name: "library/nginx". */
 extern const struct route routes_remotes[];
@@ -68,9 +70,11 @@ void remote_get(struct exchange *exchange);
 
 /* Ask for the current digest of a tag, regardless of caches. */
 extern const struct api_operation remote_refresh;
-/* Test the steps of a pull: the tag, including the login; a manifest; the first bytes of a blob;
- * referrers. Stores nothing. Requests two manifests, which registries with limits may count as
- * pulls. */
+/* Test the steps of a pull on every node: the tag, including the login; a manifest; the first bytes
+ * of a blob; referrers. Stores nothing. Each node requests two manifests, which registries with
+ * limits may count as pulls. */
 extern const struct api_operation remote_check;
+/* Between members: this node's {"ok", "steps"} for ?repository=hub/library/nginx&tag=latest. */
+void check_get_for_peer(struct exchange *exchange);
 
 #endif

@@ -8,6 +8,7 @@
 #include "node/api/list_page.h"
 #include "node/api/operation.h"
 #include "node/api/remotes/health.h"
+#include "node/api/remotes/probe.h"
 #include "node/api/remotes/remotes.h"
 #include "node/api/remotes/settings.h"
 #include "node/core/config.h"
@@ -143,11 +144,6 @@ static enum error remote_list(struct api_call *call)
 
 #define HEALTH_SIZE_MAX (REMOTES_MAX * 2048u) /* The size limit for one member's answer. */
 
-static void health_free(void *data)
-{
-    json_decref(data);
-}
-
 static void member_answered(struct exchange *exchange, uint64_t member, const struct bytes *text)
 {
     json_t *theirs = NULL;
@@ -214,9 +210,18 @@ static void read_remotes(struct exchange *exchange)
     continue_with_health(exchange, &operation);
 }
 
+static void probe_remotes(struct exchange *exchange)
+{
+    probes_gather(exchange, read_remotes);
+}
+
 void remotes_get(struct exchange *exchange)
 {
-    find_health(exchange, read_remotes);
+    struct bytes probe;
+    bool wants_probes = exchange_query(exchange, "probe", 0, &probe) &&
+                        bytes_equal_string(probe, "true");
+
+    find_health(exchange, wants_probes ? probe_remotes : read_remotes);
 }
 
 /* --- removed tags and blocked digests --------------------------------------------------------- */

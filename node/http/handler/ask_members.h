@@ -18,6 +18,7 @@ struct ask_members {
     const char *header;        /* NULL: none. */
     struct bytes header_value; /* Both are copied. */
     size_t answer_max;
+    uint64_t idle_ms; /* For answers that take longer; 0: ASK_MEMBERS_MS. */
     /* Skip members whose link to this one (raft/links/) is down, as it is after 3 s of silence. */
     bool skips_silent;
     /* One member's answer; text NULL: no success, or too long. */

@@ -10,6 +10,7 @@
 #include "base/memory.h"
 #include "node/core/peers/hop.h"
 #include "node/core/worker.h"
+#include "node/remotes/upstream/api.h"
 #include "node/remotes/upstream/api_page.h"
 #include "node/remotes/upstream/login.h"
 #include "node/remotes/upstream/private.h"
@@ -173,13 +174,34 @@ void upstream_start(struct worker *worker, const struct remote_record *remote,
     }
 }
 
-void upstream_forget_login(struct worker *worker, const struct remote_record *remote)
+void upstream_start_afresh(struct worker *worker, const struct remote_record *remote)
 {
     struct registry *registry = registry_find(worker->upstream, remote->name);
 
     if (registry != NULL) {
         login_forget(registry);
+        registry->down_until_ms = 0;
     }
+}
+
+void upstream_probe(struct worker *worker, const struct remote_record *remote,
+                    struct upstream_request *request, const struct upstream_events *events)
+{
+    const struct upstream_ask nothing = {.kind = UPSTREAM_DOCUMENT, .repository = ""};
+    struct registry *registry;
+    struct reason why;
+    enum error error = registry_of(worker->upstream, remote, &registry, &why);
+    bool is_caisson;
+
+    if (error != OK) {
+        transfer_end(upstream_begin(registry, request, &nothing, events), error, 0, &why);
+        return;
+    }
+    upstream_start_afresh(worker, remote);
+    is_caisson = strcmp(registry->settings.preset, "caisson") == 0; /* It sends no challenge. */
+    api_start(registry, request,
+              &(struct api_ask){.path = "/v2/", .login = is_caisson ? API_BASIC : API_PLAIN},
+              events);
 }
 
 void upstream_pause(struct upstream_request *request)

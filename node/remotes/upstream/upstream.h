@@ -121,8 +121,13 @@ struct upstream_request {
 void upstream_start(struct worker *worker, const struct remote_record *remote,
                     struct upstream_request *request, const struct upstream_ask *ask,
                     const struct upstream_events *events);
-/* Drops the remote's tokens, so that the next request reads the credentials and logs in again. */
-void upstream_forget_login(struct worker *worker, const struct remote_record *remote);
+/* For tests of a remote: drop its tokens, and end a pause after failed connections, so that the
+ * next request reads the credentials and contacts the registry again. */
+void upstream_start_afresh(struct worker *worker, const struct remote_record *remote);
+/* Start afresh, and ask for "/v2/" like `docker login`. This needs no image, and does not count in
+ * the remote's status. The reason does not name the remote. */
+void upstream_probe(struct worker *worker, const struct remote_record *remote,
+                    struct upstream_request *request, const struct upstream_events *events);
 /* Pause and resume the pieces of a blob; a few may still arrive after a pause. */
 void upstream_pause(struct upstream_request *request);
 void upstream_resume(struct upstream_request *request);

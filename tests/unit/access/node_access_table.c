@@ -296,6 +296,8 @@ static const struct expected {
     {GET, "/internal/v1/refusals/{request}", ACCESS_PEER},
     {GET, "/internal/v1/remote/answers/{question}", ACCESS_PEER},
     {GET, "/internal/v1/remote/blobs/{digest}", ACCESS_PEER},
+    {GET, "/internal/v1/remote/probes", ACCESS_PEER},
+    {GET, "/internal/v1/remote/check", ACCESS_PEER},
     {GET, "/internal/v1/bucket/blobs/{digest}", ACCESS_PEER},
     {GET, "/internal/v1/bucket/samples/{digest}", ACCESS_PEER},
     {GET, "/internal/v1/discovery", ACCESS_JOIN},

@@ -3,6 +3,7 @@
 #include "cli/doctor/cluster.h"
 #include "cli/doctor/findings.h"
 #include "cli/doctor/member_tls.h"
+#include "cli/doctor/remotes.h"
 #include "cli/doctor/webhooks.h"
 #include "tests/lib/test.h"
 
