@@ -15,7 +15,6 @@
 #include "node/core/control/level_file.h"
 #include "raft/surviving_state.h"
 #include "store/blobs/blob_store.h"
-#include "store/blobs/marks.h"
 #include "store/blobs/read.h"
 #include "store/catalog/bucket/bucket.h"
 #include "store/catalog/catalog_read.h"
@@ -136,15 +135,6 @@ enum error cluster_restore_begin(struct cluster_restore *restore, const struct r
     if (error == OK) {
         restore->term = catalog_last_term(restore->catalog) + 1;
         error = blob_store_open(restore->files.directory, &restore->blobs, why);
-    }
-    if (error == OK) {
-        /* Content must count as newer than everything that was ever dropped. */
-        struct catalog_txn txn;
-
-        catalog_read(restore->catalog, &txn);
-        blob_store_set_log_time(restore->blobs, catalog_last_stamp(&txn) + 1);
-        catalog_read_end(&txn);
-        blob_store_set_log_time(restore->blobs, clock_wall_ms());
     }
     return error;
 }

@@ -23,6 +23,11 @@ uint64_t copy_time_begin(struct worker *worker)
     return time_ms;
 }
 
+void copy_time_caught_up(struct worker *worker)
+{
+    blob_store_set_start_time(worker->content->blobs, copy_time_begin(worker));
+}
+
 void copy_time_send(struct worker *worker, struct peer_request *request)
 {
     char text[24];

@@ -14,6 +14,10 @@ struct worker;
  * found from now on count from this time. */
 uint64_t copy_time_begin(struct worker *worker);
 
+/* Call this after a control_read() has succeeded. Copies that earlier runs of this node reported
+ * count from the log's current time at the latest, and the blob store learns that. */
+void copy_time_caught_up(struct worker *worker);
+
 /* Send the member this time, before it reports a copy. */
 #define LOG_TIME_HEADER "Caisson-Log-Time"
 void copy_time_send(struct worker *worker, struct peer_request *request);

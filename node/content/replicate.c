@@ -86,9 +86,9 @@ struct held_check {
 };
 
 /* Verify the copies that should be here. blob_claim() is not needed: the catalog lists this node as
- * a holder, so the file's mark is from this generation of the content, and the directory is synced.
- * If the content was dropped since as_of_ms, apply refuses the proposal. A new mark would cost a
- * sync of the file for each push. */
+ * a holder, so no earlier drop can remove the file, and the directory is synced.
+ * If the content was dropped since as_of_ms, apply refuses the proposal. A claim would cost a sync
+ * of the directory for each push. */
 static void held_work(struct pool_work *work)
 {
     struct held_job *job = container_of(work, struct held_job, work);

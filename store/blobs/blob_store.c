@@ -12,7 +12,6 @@
 #include "base/lost_files.h"
 #include "base/memory.h"
 #include "store/blobs/left.h"
-#include "store/blobs/marks.h"
 #include "store/blobs/private.h"
 #include "store/blobs/staging.h"
 
@@ -115,10 +114,7 @@ static enum error store_open_all(struct blob_store *store, const char *directory
     if (error == OK) {
         error = directory_open(directory, "trash", &store->trash, why);
     }
-    if (error == OK) {
-        error = store_sweep(store, why);
-    }
-    return error == OK ? marks_probe(store, why) : error;
+    return error == OK ? store_sweep(store, why) : error;
 }
 
 enum error blob_store_open(const char *directory, struct blob_store **out, struct reason *why)
@@ -129,6 +125,7 @@ enum error blob_store_open(const char *directory, struct blob_store **out, struc
     snprintf(store->directory, sizeof store->directory, "%s", directory);
     store->root = store->uploads = store->quarantine = store->trash = -1;
     store->blobs[0] = store->blobs[DIGEST_SHA256] = store->blobs[DIGEST_SHA512] = -1;
+    atomic_init(&store->start_ms, UINT64_MAX - 1); /* Later than every entry of the log. */
     CHECK(uv_mutex_init(&store->lock) == 0);
     CHECK(uv_mutex_init(&store->findings_lock) == 0);
     error = store_open_all(store, directory, why);

@@ -60,7 +60,7 @@ struct blob_finding {
 #define BLOB_SHARDS 512u
 typedef void (*blob_visit)(void *data, const struct digest *digest);
 
-/* May a quarantined copy be removed before its time? See blob_store_forget_quarantined(). */
+/* May a quarantined copy be removed? See blob_store_forget_quarantined(). */
 typedef bool (*blob_is_spare)(void *data, const struct digest *digest);
 
 /* An upload, and the completion callback of its operations. See store/blobs/upload.h. */

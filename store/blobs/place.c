@@ -46,18 +46,23 @@ static int rename_new(int from_directory, const char *from, int to_directory, co
     return 0;
 }
 
-/* Remove the name, unless it now belongs to another file, or a claim has renewed this file's mark:
- * the claim syncs the directory itself. The change time is compared too, because inode numbers are
- * reused. */
-static void place_undo(struct blob_store *store, int directory, const char *path,
-                       const struct stat *placed)
+/* What a rename has put under a blob's name. */
+struct placed {
+    ino_t inode;
+    uint64_t changes; /* Of its struct mark_slot. */
+};
+
+/* Remove the name, unless it may now belong to another file, or the file may have been claimed: the
+ * claim syncs the directory itself. */
+static void place_undo(struct blob_store *store, const struct digest *digest, const char *path,
+                       const struct placed *placed)
 {
+    int directory = blob_directory(store, digest);
     struct stat info;
 
     uv_mutex_lock(&store->lock);
-    if (fstatat(directory, path, &info, AT_SYMLINK_NOFOLLOW) == 0 &&
-        info.st_ino == placed->st_ino && info.st_ctim.tv_sec == placed->st_ctim.tv_sec &&
-        info.st_ctim.tv_nsec == placed->st_ctim.tv_nsec) {
+    if (fstatat(directory, path, &info, AT_SYMLINK_NOFOLLOW) == 0 && info.st_ino == placed->inode &&
+        mark_slot_of(store, digest)->changes == placed->changes) {
         unlinkat(directory, path, 0);
     }
     uv_mutex_unlock(&store->lock);
@@ -65,17 +70,20 @@ static void place_undo(struct blob_store *store, int directory, const char *path
 
 /* Only the rename: OK, ERROR_EXISTS if the name is taken, or another error. */
 static enum error place_name(struct blob_store *store, const char *staging,
-                             const struct digest *digest, const char *path, struct stat *placed,
+                             const struct digest *digest, const char *path, struct placed *placed,
                              struct reason *why)
 {
     int directory = blob_directory(store, digest), rv, code;
+    struct stat info = {.st_ino = 0};
 
     FAILPOINT("blob.before_rename");
     uv_mutex_lock(&store->lock);
     rv = rename_new(store->uploads, staging, directory, path);
     code = errno;
     if (rv == 0) {
-        (void)fstatat(directory, path, placed, AT_SYMLINK_NOFOLLOW);
+        mark_set(store, digest);
+        (void)fstatat(directory, path, &info, AT_SYMLINK_NOFOLLOW);
+        *placed = (struct placed){info.st_ino, mark_slot_of(store, digest)->changes};
     }
     uv_mutex_unlock(&store->lock);
     FAILPOINT("blob.after_rename");
@@ -91,11 +99,11 @@ static enum error place_once(struct blob_store *store, const char *staging,
                              const struct digest *digest, const char *path, struct reason *why)
 {
     int directory = blob_directory(store, digest);
-    struct stat placed = {.st_ino = 0};
+    struct placed placed = {0};
     enum error error = place_name(store, staging, digest, path, &placed, why);
 
     if (error == OK && blob_shard_sync(directory, path, why) != OK) {
-        place_undo(store, directory, path, &placed);
+        place_undo(store, digest, path, &placed);
         return ERROR_IO;
     }
     return error;
@@ -137,8 +145,11 @@ enum error blob_exchange(struct blob_store *store, const char *staging, const st
     blob_path(digest, path);
     uv_mutex_lock(&store->lock);
     is_done = fstatat(directory, path, &old, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(old.st_mode) &&
-              staging_inherit_mark(store, staging, &old) &&
               renameat2(store->uploads, staging, directory, path, RENAME_EXCHANGE) == 0;
+    if (is_done) {
+        mark_set(store, digest);
+        mark_slot_of(store, digest)->changes++;
+    }
     uv_mutex_unlock(&store->lock);
     return is_done ? staging_fault(blob_shard_sync(directory, path, why)) : ERROR_NOT_FOUND;
 }
@@ -174,9 +185,6 @@ enum error blob_save(struct blob_store *store, const struct digest *digest, stru
     if (!digest_equal(&actual, digest)) {
         error = blob_is_other(content.size, &actual, digest, why);
     }
-    if (error == OK) {
-        error = staging_mark(store, fd, why);
-    }
     if (error != OK) {
         close(fd);
     } else {
@@ -202,7 +210,7 @@ enum error blob_save(struct blob_store *store, const struct digest *digest, stru
 struct staged {
     char name[STAGING_NAME_MAX];
     bool is_staged, is_named;
-    struct stat placed;
+    struct placed placed;
 };
 
 static enum error stage(struct blob_store *store, struct bytes content, struct staged *staged,
@@ -216,9 +224,6 @@ static enum error stage(struct blob_store *store, struct bytes content, struct s
     }
     staged->is_staged = true;
     error = durable_write_at(fd, content, 0, why);
-    if (error == OK) {
-        error = staging_mark(store, fd, why);
-    }
     if (close(fd) != 0 && error == OK) {
         error = fail_errno(why, errno, "close a small blob's file");
     }
@@ -253,7 +258,7 @@ static void staged_end(struct blob_store *store, struct small_blob *blob,
         blob->is_saved = true;
     } else if (staged->is_named) {
         blob_path(&blob->digest, path);
-        place_undo(store, blob_directory(store, &blob->digest), path, &staged->placed);
+        place_undo(store, &blob->digest, path, &staged->placed);
     }
 }
 

@@ -12,6 +12,14 @@
 
 #define STAGING_NAME_MAX 33 /* 32 hex digits. */
 #define BLOB_MODE        0600
+#define MARK_SLOTS       4096u
+
+/* See store/blobs/marks.c. */
+struct mark_slot {
+    uint64_t key, mark_ms; /* Of the blob that was marked last. */
+    uint64_t forgotten_ms; /* No other blob of this slot was marked later. */
+    uint64_t changes;      /* How often a file of this slot was claimed, replaced or collected. */
+};
 
 struct blob_store {
     char directory[PATH_MAX];
@@ -19,9 +27,10 @@ struct blob_store {
     int blobs[DIGEST_SHA512 + 1]; /* blobs/<algorithm>, by enum digest_algorithm. */
     atomic_uint_fast64_t quarantined;
     atomic_uint_fast64_t heard_ms; /* The latest known log time: blob_store_set_log_time(). */
-    uint64_t mark_unit_ms;         /* Marks are multiples of it: marks_probe(). */
+    atomic_uint_fast64_t start_ms; /* See blob_store_set_start_time(). */
     atomic_bool keeps_read_times;  /* store/blobs/read_times.h */
     uv_mutex_t lock; /* Held over each rename, so that a check and its move are atomic. */
+    struct mark_slot marks[MARK_SLOTS]; /* Guarded by that lock. */
     /* For the two below. Event loops take it, so it is never held while the disk works. */
     uv_mutex_t findings_lock;
     struct blob_finding findings[BLOB_FINDINGS_MAX];

@@ -3,7 +3,7 @@
  *   create -> (append | rewind)* -> commit -> discard
  *                any error ---------------------^
  *
- * Commit compares the digest, marks and syncs the file, and moves it to the blob's name. After an
+ * Commit compares the digest, syncs the file, and moves it to the blob's name. After an
  * error of any operation (disk full, failed sync, wrong digest) the upload can only be discarded,
  * which removes the staging file if it still exists.
  *
@@ -14,16 +14,17 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/crc32c.h"
 #include "base/digest.h"
 #include "base/durable.h"
 #include "base/error.h"
 #include "base/failpoint.h"
+#include "base/log.h"
 #include "base/memory.h"
 #include "base/pool.h"
 #include "store/blobs/blob_store.h"
 #include "store/blobs/chunk_sums.h"
 #include "store/blobs/left.h"
-#include "store/blobs/marks.h"
 #include "store/blobs/place.h"
 #include "store/blobs/private.h"
 #include "store/blobs/read.h"
@@ -42,7 +43,8 @@
 
 #define WRITE_BEHIND (1024u * 1024) /* Bytes that the disk is given at a time. */
 /* A client would wait too long while a larger file is read again. */
-#define REREAD_MAX ((uint64_t)16 * 1024 * 1024)
+#define REREAD_MAX        ((uint64_t)16 * 1024 * 1024)
+#define CHECKS_PER_APPEND 4u /* Chunks; see check_returned(). */
 
 enum upload_operation { UPLOAD_APPEND, UPLOAD_REWIND, UPLOAD_COMMIT, UPLOAD_DISCARD };
 
@@ -56,6 +58,7 @@ struct upload {
     struct hasher hash;
     struct chunk_sums sums;
     bool hash_is_stale; /* The commit hashes the file again. */
+    size_t n_unchecked; /* Chunks from the last run that were not yet compared with their sums. */
     struct {
         uint64_t size;
         struct hasher hash;
@@ -166,6 +169,36 @@ static void write_behind(struct upload *upload, uint64_t size)
     }
 }
 
+static bool chunk_is_intact(const struct upload *upload, size_t number, uint8_t *chunk)
+{
+    uint64_t offset = (uint64_t)number * CHUNK_SIZE;
+    size_t size = upload->size - offset < CHUNK_SIZE ? (size_t)(upload->size - offset) : CHUNK_SIZE;
+    size_t n = 0;
+
+    return durable_read_at(upload->fd, chunk, size, offset, &n, NULL) == OK && n == size &&
+           chunk_sums_has(&upload->sums, number, crc32c_extend(0, bytes_of(chunk, n)));
+}
+
+/* A hash from the last run does not show what happened to the file since. Compare up to `most`
+ * chunks with their sums: some with each append, so that little is left for the commit. */
+static void check_returned(struct upload *upload, size_t most)
+{
+    uint8_t *chunk;
+
+    if (upload->n_unchecked == 0) {
+        return;
+    }
+    chunk = memory_alloc(CHUNK_SIZE);
+    for (; most > 0 && upload->n_unchecked > 0 && !upload->hash_is_stale; most--) {
+        if (!chunk_is_intact(upload, --upload->n_unchecked, chunk)) {
+            LOG_WARN("uploads/%s was damaged during the restart: its client must send it again",
+                     upload->name);
+            upload->hash_is_stale = true;
+        }
+    }
+    free(chunk);
+}
+
 static enum error append_work(struct upload *upload, struct reason *why)
 {
     struct bytes piece = upload->piece;
@@ -185,6 +218,7 @@ static enum error append_work(struct upload *upload, struct reason *why)
         chunk_sums_update(&upload->sums, piece);
     }
     upload->size += piece.size;
+    check_returned(upload, CHECKS_PER_APPEND);
     return OK;
 }
 
@@ -207,6 +241,7 @@ static enum error rewind_work(struct upload *upload, struct reason *why)
 
 static enum error upload_digest(struct upload *upload, struct digest *out, struct reason *why)
 {
+    check_returned(upload, SIZE_MAX);
     if (upload->expected.algorithm == upload->hash.algorithm && !upload->hash_is_stale) {
         hasher_peek(&upload->hash, out);
         return OK;
@@ -228,10 +263,6 @@ static enum error commit_work(struct upload *upload, struct reason *why)
     }
     if (!digest_equal(&actual, &upload->expected)) {
         return blob_is_other(upload->size, &actual, &upload->expected, why);
-    }
-    error = staging_mark(upload->store, upload->fd, why);
-    if (error != OK) {
-        return error;
     }
     fd = upload->fd;
     upload->fd = -1;
@@ -451,7 +482,9 @@ static enum error return_file(struct upload *upload, const char *name, struct re
     if (!S_ISREG(status.st_mode) || (uint64_t)status.st_size < upload->size) {
         return fail(why, ERROR_CORRUPT, "uploads/%s is truncated", name);
     }
-    if (!return_hash(upload)) {
+    if (return_hash(upload)) {
+        upload->n_unchecked = (size_t)((upload->size + CHUNK_SIZE - 1) / CHUNK_SIZE);
+    } else {
         upload->hash_is_stale = true;
         hasher_init(&upload->hash, DIGEST_SHA256);
     }

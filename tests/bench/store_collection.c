@@ -160,6 +160,7 @@ static void remove_files(struct load *load, struct blob_store *blobs)
     struct drop drop;
     struct catalog_txn txn;
 
+    blob_store_set_start_time(blobs, 0);
     catalog_read(load->catalog, &txn);
     DROP_FOR_EACH (drop, &txn, &start) {
         files += blob_collect(blobs, &drop.digest, drop.time_ms, &size, NULL) == OK;

@@ -131,16 +131,16 @@ static uint64_t released_ms(const struct blob_record *blob, uint64_t member)
     return 0;
 }
 
-/* Remove the file, unless a push that never reached the log has claimed it since. Then it counts as
- * a normal copy if it is good. Claim it again, since its mark may be older than the time that the
- * log is about to record. */
+/* Remove the file, unless a push that has not reached the log may have claimed it since. Then it
+ * counts as a normal copy if it is good, and can be released again. Claim it again, since its mark
+ * may be older than the time that the log is about to record. */
 static enum error release_remove(struct copy_trimmer *trimmer, const struct release *release)
 {
     struct blob_store *blobs = trimmer->worker->content->blobs;
     uint64_t size = 0;
     enum error error = blob_collect(blobs, &release->digest, release->time_ms, &size, NULL);
 
-    if (error == ERROR_EXISTS) {
+    if (error == ERROR_EXISTS || error == ERROR_UNAVAILABLE) {
         error = blob_claim(blobs, &release->digest, NULL);
         return error == OK ? ERROR_EXISTS : ERROR_NOT_FOUND;
     }
@@ -440,6 +440,9 @@ static void caught_up_cb(struct control_read *read, enum error error)
 
     trimmer->state = TRIMMER_IDLE;
     trimmer->is_caught_up = error == OK;
+    if (error == OK) {
+        copy_time_caught_up(trimmer->worker);
+    }
     if (periodic_end(&trimmer->job)) {
         periodic_after(&trimmer->job, error == OK ? 0 : RELEASE_POLL_MS);
     }

@@ -1,13 +1,16 @@
 /* The file deleter: a periodic job of each node's first worker that removes the files of collected
  * blobs, and finds files that the catalog does not know. Other threads only read the status.
  *
- * The pool has one task at a time:
+ * It has one task or proposal at a time, and reads drops only once it has caught up with the log:
  *
- *   drops listed? --yes--> remove a batch of files --> again
+ *   drops listed? --yes--> remove a batch of files --> propose doubtful ones as dropped again
  *         +--no, interval over--> walk one directory --> propose unknown files as dropped
  *
- * A file that cannot be removed stays until the next start. If a proposal fails, a later walk finds
- * its files again. */
+ * A drop is doubtful if a push may have claimed the file since, for example before this start. The
+ * push's entry may still be on its way, so no view of the catalog can rule that out. A new drop
+ * does: apply ignores it if the entry came first, and otherwise refuses the entry.
+ *
+ * A later walk finds the files that could not be removed, and those of a refused proposal. */
 
 #include "node/content/upkeep/file_deleter.h"
 
@@ -22,6 +25,7 @@
 #include "node/content/copy_time.h"
 #include "node/content/repair.h"
 #include "node/content/uploads.h"
+#include "node/core/control/control.h"
 #include "node/core/control/periodic.h"
 #include "node/core/log_time.h"
 #include "node/core/peers/peers.h"
@@ -36,9 +40,11 @@
 #include "store/catalog/content/grace.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/replication.h"
+#include "store/catalog/machine/catalog.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/table.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -54,9 +60,13 @@ struct file_deleter {
     uint64_t interval_ms, next_walk_ms;
     unsigned quarantine_days;
     struct periodic job;
-    struct drop cursor; /* The last drop handled. */
+    struct control_read read;
+    bool is_reading, is_caught_up;
+    struct drop cursor;       /* The last drop handled. */
+    struct drop batch_cursor; /* The same before the present batch. */
+    uint64_t awaited_index;   /* The entry that repeats doubtful drops. */
     unsigned shard, failed_shard;
-    bool is_working; /* A proposal may be in flight at the same time. */
+    bool is_working;
     struct periodic_proposal propose;
     uv_work_t work; /* While it runs, the pool owns the fields below. */
     struct drop drops[DELETER_BATCH];
@@ -77,6 +87,8 @@ struct file_deleter {
     struct file_deleter_status status;
 };
 
+static_assert(DELETER_BATCH <= UNKNOWN_MAX, "every drop of a batch may be doubtful");
+
 static void file_deleter_next(struct file_deleter *deleter);
 
 void file_deleter_status(struct file_deleter *deleter, struct file_deleter_status *out)
@@ -86,29 +98,55 @@ void file_deleter_status(struct file_deleter *deleter, struct file_deleter_statu
     uv_mutex_unlock(&deleter->lock);
 }
 
+static void set_behind(struct file_deleter *deleter, bool is_behind)
+{
+    uv_mutex_lock(&deleter->lock);
+    deleter->status.is_behind = is_behind;
+    uv_mutex_unlock(&deleter->lock);
+}
+
+static bool may_use_log(struct file_deleter *deleter)
+{
+    return !periodic_is_closing(&deleter->job) && !deleter->worker->self->is_stopping;
+}
+
+/* Encode the command that drops the unknown files. */
+static void unknown_encode(struct file_deleter *deleter)
+{
+    char actor[32];
+
+    snprintf(actor, sizeof actor, "node/%016" PRIx64, peers_self(deleter->worker->peers));
+    command_drop_unknown(periodic_command(&deleter->propose), &deleter->propose.id,
+                         bytes_of_string(actor), deleter->unknown, deleter->n_unknown);
+}
+
 /* --- drops ------------------------------------------------------------------------------------ */
 
+/* Read the next batch, without the content that the catalog has again. False: the list has no
+ * further drops. */
 static bool drops_read(struct file_deleter *deleter)
 {
+    bool is_awaiting = catalog_applied_index(deleter->worker->catalog) < deleter->awaited_index;
+    struct blob_record record;
     struct catalog_txn txn;
     struct drop drop;
+    size_t n_read = 0;
 
     deleter->n_drops = 0;
+    deleter->batch_cursor = deleter->cursor;
     catalog_read(deleter->worker->catalog, &txn);
-    DROP_FOR_EACH (drop, &txn, &deleter->cursor) {
-        deleter->drops[deleter->n_drops++] = drop;
-        if (deleter->n_drops == DELETER_BATCH) {
+    DROP_FOR_EACH (drop, &txn, &deleter->batch_cursor) {
+        if (catalog_blob(&txn, &drop.digest, &record) != OK) {
+            deleter->drops[deleter->n_drops++] = drop;
+        }
+        deleter->cursor = drop;
+        if (++n_read == DELETER_BATCH) {
             break;
         }
     }
     catalog_read_end(&txn);
-    if (deleter->n_drops > 0) {
-        deleter->cursor = deleter->drops[deleter->n_drops - 1];
-    }
-    uv_mutex_lock(&deleter->lock);
-    deleter->status.is_behind = deleter->n_drops > 0;
-    uv_mutex_unlock(&deleter->lock);
-    return deleter->n_drops > 0;
+    set_behind(deleter, n_read > 0 || is_awaiting);
+    return n_read > 0;
 }
 
 static void drops_work(uv_work_t *work)
@@ -116,6 +154,7 @@ static void drops_work(uv_work_t *work)
     struct file_deleter *deleter = container_of(work, struct file_deleter, work);
 
     deleter->files = deleter->bytes = 0;
+    deleter->n_unknown = 0;
     deleter->why.text[0] = '\0';
     for (size_t i = 0; i < deleter->n_drops; i++) {
         struct reason why = {""};
@@ -126,10 +165,32 @@ static void drops_work(uv_work_t *work)
         if (error == OK) {
             deleter->files++;
             deleter->bytes += size;
+        } else if (error == ERROR_UNAVAILABLE) {
+            deleter->unknown[deleter->n_unknown++] = deleter->drops[i].digest;
         } else if (error != ERROR_NOT_FOUND && error != ERROR_EXISTS) {
-            deleter->why = why; /* The file remains until the next start. */
+            deleter->why = why;
         }
     }
+}
+
+static void repeated_cb(struct periodic_proposal *propose, enum error error,
+                        const struct command_result *result)
+{
+    struct file_deleter *deleter = container_of(propose, struct file_deleter, propose);
+
+    if (error != OK) {
+        deleter->cursor = deleter->batch_cursor; /* The next tick tries again. */
+        return;
+    }
+    for (size_t i = 0; i < deleter->n_unknown && result->error == OK; i++) {
+        char text[DIGEST_TEXT_MAX];
+
+        digest_format(&deleter->unknown[i], text);
+        LOG_INFO("repeating the deletion of %s: its file was still here after its collection",
+                 text);
+    }
+    deleter->awaited_index = result->index;
+    file_deleter_next(deleter);
 }
 
 static void drops_work_cb(uv_work_t *work, int result)
@@ -145,7 +206,12 @@ static void drops_work_cb(uv_work_t *work, int result)
     deleter->status.files += deleter->files;
     deleter->status.bytes += deleter->bytes;
     uv_mutex_unlock(&deleter->lock);
-    file_deleter_next(deleter);
+    if (deleter->n_unknown == 0 || !may_use_log(deleter)) {
+        file_deleter_next(deleter);
+        return;
+    }
+    unknown_encode(deleter);
+    periodic_propose(&deleter->job, &deleter->propose, "repeat deletions", repeated_cb);
 }
 
 /* --- the walk --------------------------------------------------------------------------------- */
@@ -157,8 +223,8 @@ struct walk {
 
 /* Collect old files that the log does not list for this node. Their writers had the time of a grace
  * period to report them. The mark alone does not prove the age: the first push after a quiet night
- * marks its files with the time of the evening's last entry. A mistake costs a refused push, never
- * content. */
+ * marks its files with the time of the evening's last entry. Both times only delay the proposal,
+ * and apply decides, so a wrong one costs a refused push, never content. */
 static void walk_visit(void *data, const struct digest *digest)
 {
     struct walk *walk = data;
@@ -233,15 +299,17 @@ static bool is_spare(void *data, const struct digest *digest)
     return is_elsewhere || blob_exists(worker->content->blobs, digest);
 }
 
-/* Damaged files are kept for inspection, but must not take the space of good ones. */
+/* Damaged files are kept for inspection, but must not take the space of good ones. The last trace
+ * of content stays, however old it is. */
 static void delete_quarantined(struct walk *walk)
 {
     const struct file_deleter *deleter = walk->deleter;
     uint64_t kept_ms = (uint64_t)deleter->quarantine_days * 24 * 3600 * 1000;
     uint64_t now_ms = clock_wall_ms();
+    uint64_t before_ms = now_ms > kept_ms ? now_ms - kept_ms : 0;
     unsigned n = blob_store_forget_quarantined(deleter->worker->content->blobs,
-                                               now_ms > kept_ms ? now_ms - kept_ms : 0,
-                                               deleter->is_short ? is_spare : NULL, walk);
+                                               deleter->is_short ? UINT64_MAX : before_ms, is_spare,
+                                               walk);
 
     if (n > 0) {
         LOG_INFO("removed %u damaged files from quarantine/: %s", n,
@@ -282,7 +350,6 @@ static void proposed_cb(struct periodic_proposal *propose, enum error error,
 static void walk_work_cb(uv_work_t *work, int result)
 {
     struct file_deleter *deleter = container_of(work, struct file_deleter, work);
-    char actor[32];
 
     CHECK(result == 0);
     deleter->is_working = false;
@@ -300,17 +367,14 @@ static void walk_work_cb(uv_work_t *work, int result)
         repair_note_holder(deleter->worker->content->repair, peers_self(deleter->worker->peers),
                            &deleter->strays[i], deleter->as_of_ms);
     }
-    if (deleter->n_unknown == 0 || periodic_is_closing(&deleter->job) ||
-        deleter->worker->self->is_stopping) {
+    if (deleter->n_unknown == 0 || !may_use_log(deleter)) {
         file_deleter_next(deleter);
         return;
     }
     uv_mutex_lock(&deleter->lock);
     deleter->status.unknown += deleter->n_unknown;
     uv_mutex_unlock(&deleter->lock);
-    snprintf(actor, sizeof actor, "node/%016" PRIx64, peers_self(deleter->worker->peers));
-    command_drop_unknown(periodic_command(&deleter->propose), &deleter->propose.id,
-                         bytes_of_string(actor), deleter->unknown, deleter->n_unknown);
+    unknown_encode(deleter);
     periodic_propose(&deleter->job, &deleter->propose, "record unknown files", proposed_cb);
 }
 
@@ -343,20 +407,36 @@ static void tick(struct periodic *job)
     file_deleter_next(container_of(job, struct file_deleter, job));
 }
 
+static void caught_up_cb(struct control_read *read, enum error error)
+{
+    struct file_deleter *deleter = container_of(read, struct file_deleter, read);
+
+    deleter->is_reading = false;
+    if (periodic_end(&deleter->job) && error == OK) {
+        copy_time_caught_up(deleter->worker);
+        deleter->is_caught_up = true;
+    }
+}
+
 /* Runs after every task, and by the timer. */
 static void file_deleter_next(struct file_deleter *deleter)
 {
     uint64_t now = clock_monotonic_ms();
 
-    if (periodic_is_closing(&deleter->job) || deleter->is_working) {
+    if (periodic_is_closing(&deleter->job) || deleter->is_working || deleter->propose.is_pending) {
         return;
     }
-    if (drops_read(deleter)) {
+    if (!deleter->is_caught_up && !deleter->is_reading && may_use_log(deleter)) {
+        deleter->is_reading = true;
+        periodic_begin(&deleter->job);
+        control_read(deleter->worker, &deleter->read, caught_up_cb);
+    }
+    if (deleter->is_caught_up && drops_read(deleter)) {
         deleter->is_working = true;
         periodic_begin(&deleter->job);
         CHECK(uv_queue_work(&deleter->worker->loop, &deleter->work, drops_work, drops_work_cb) ==
               0);
-    } else if (!deleter->propose.is_pending && now >= deleter->next_walk_ms) {
+    } else if (now >= deleter->next_walk_ms) {
         deleter->next_walk_ms = now + deleter->interval_ms;
         walk_start(deleter);
     }
@@ -382,6 +462,7 @@ void file_deleter_open(const struct file_deleter_options *options, struct file_d
     deleter->interval_ms = options->interval_ms;
     deleter->quarantine_days = options->quarantine_days;
     deleter->next_walk_ms = clock_monotonic_ms() + options->interval_ms;
+    deleter->status.is_behind = true;
     CHECK(uv_mutex_init(&deleter->lock) == 0);
     periodic_open(&deleter->job, JOB_FILE_DELETION, options->worker, tick, release);
     tick_ms = options->interval_ms < DELETER_TICK_MS ? options->interval_ms : DELETER_TICK_MS;

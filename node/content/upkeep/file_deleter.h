@@ -5,11 +5,11 @@
 #include <stdint.h>
 
 /* Removes this node's files after a collection: it goes through the list of drops, after each start
- * of the node from the beginning, and removes each file that is older than its drop. In addition, a
- * slow walk over the blob directories, one at a time, finds files that the catalog does not know
- * (from refused or unfinished pushes, or from drops that are no longer listed), and proposes to
- * list them as dropped once they are older than a grace period. One per node, on the loop of worker
- * 0; the disk work runs in libuv's pool. */
+ * of the node from the beginning, and removes the files of content that was not pushed again. In
+ * addition, a slow walk over the blob directories, one at a time, finds files that the catalog does
+ * not know (from refused or unfinished pushes, or from drops that are no longer listed), and
+ * proposes to list them as dropped once they are older than a grace period. One per node, on the
+ * loop of worker 0; the disk work runs in libuv's pool. */
 
 struct file_deleter;
 struct worker;

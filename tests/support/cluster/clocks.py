@@ -24,15 +24,14 @@ def skew_of(cluster, node, other):
 
 def preload():
     """Returns the variables with which libfaketime changes only the wall clock. Its workaround for monotonic clocks
-    must be off, or timed waits return at once and idle threads use a whole core. File times must stay real, or the node
-    refuses to start. Do not use the command `faketime` instead: it fails if any killed process with the same ID has
-    left its semaphore behind."""
+    must be off, or timed waits return at once and idle threads use a whole core. File times stay real. Do not use the
+    command `faketime` instead: it fails if any killed process with the same ID has left its semaphore behind."""
     return {"LD_PRELOAD": str(faketime()), "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_FORCE_MONOTONIC_FIX": "0",
             "NO_FAKE_STAT": "1"}
 
 
 def clock(path):
-    """The environment of a node whose clock the file shifts. Files keep the times that the node gives them."""
+    """The environment of a node whose clock the file shifts."""
     return {**preload(), "FAKETIME_NO_CACHE": "1", "FAKETIME_TIMESTAMP_FILE": str(path)}
 
 

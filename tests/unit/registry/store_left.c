@@ -180,6 +180,39 @@ static void test_left__a_file_with_more_bytes_is_cut(void **state)
     upload_discard(upload, &fixture->loop);
 }
 
+static void test_left__a_saved_hash_does_not_hide_damage(void **state)
+{
+    enum { SIZE = 17 * 1024 * 1024 + 5 };
+    static const struct {
+        off_t damaged; /* -1: no byte is. */
+        size_t rest;   /* These bytes arrive after the restart. */
+    } rows[] = {{-1, 0}, {-1, 3}, {0, 0}, {0, 3}, {SIZE - 1, 0}, {SIZE - 4, 3}};
+    struct fixture *fixture = *state;
+    uint8_t *zeros = calloc(1, SIZE);
+    struct digest digest;
+
+    digest_of(DIGEST_SHA256, bytes_of(zeros, SIZE), &digest);
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        struct upload *upload = upload_create(fixture->store);
+        size_t size = SIZE - rows[i].rest;
+        char name[UPLOAD_LEFT_MAX], path[256];
+        int fd;
+
+        assert_int_equal(upload_append_now(upload, bytes_of(zeros, size), NULL), OK);
+        assert_int_equal(upload_leave(upload, name, NULL), OK);
+        snprintf(path, sizeof path, "%s/uploads/%s", fixture->directory.path, name);
+        fd = open(path, O_WRONLY | O_CLOEXEC);
+        assert_true(rows[i].damaged < 0 || pwrite(fd, "x", 1, rows[i].damaged) == 1);
+        close(fd);
+        assert_int_equal(upload_return(fixture->store, name, size, &upload, NULL), OK);
+        upload_finish(upload, &fixture->loop, bytes_of(zeros, rows[i].rest), &digest, done_cb,
+                      fixture);
+        assert_int_equal(finish(fixture), rows[i].damaged < 0 ? OK : ERROR_DIGEST);
+        upload_discard(upload, NULL);
+    }
+    free(zeros);
+}
+
 static void test_left__other_names_are_refused(void **state)
 {
     static const char *const names[] = {
@@ -210,6 +243,7 @@ int main(void)
         TEST(test_left__a_list_is_read_once),
         TEST(test_left__a_file_that_lost_bytes_is_refused),
         TEST(test_left__a_file_with_more_bytes_is_cut),
+        TEST(test_left__a_saved_hash_does_not_hide_damage),
         TEST(test_left__other_names_are_refused),
     };
 

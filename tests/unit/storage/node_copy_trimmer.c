@@ -270,7 +270,20 @@ static void test_trimmer__goes_on_at_once_after_it_removed_a_file(void **state)
     close_trimmer();
 }
 
-/* --- files that an earlier run left ----------------------------------------------------------- */
+/* --- files that were left behind -------------------------------------------------------------- */
+
+/* That run may have told a push that it has the copy. The log can release it again. */
+static void test_sweep__reports_a_copy_that_was_released_before_the_start(void **state)
+{
+    (void)state;
+    open_trimmer();
+    add_surplus(0);
+    release_in_log(0, 1);
+    catch_up();
+    assert_true(has_file(0));
+    assert_string_equal(scripted.noted.text, "1");
+    close_trimmer();
+}
 
 static void test_sweep__removes_only_what_this_node_released(void **state)
 {
@@ -279,6 +292,7 @@ static void test_sweep__removes_only_what_this_node_released(void **state)
 
     (void)state;
     open_trimmer();
+    copy_time_caught_up(&scripted.worker); /* The releases are from this run. */
     for (size_t i = 0; i < N; i++) {
         add_surplus(i);
     }
@@ -303,6 +317,7 @@ static void test_sweep__goes_beyond_one_batch(void **state)
 
     (void)state;
     open_trimmer();
+    copy_time_caught_up(&scripted.worker);
     for (size_t i = 0; i < RELEASE_BATCH + 20; i++) {
         const struct digest digest = scripted_digest(scripted_numbered(i));
 
@@ -504,6 +519,7 @@ int main(void)
         cmocka_unit_test(test_trimmer__goes_on_at_once_after_it_removed_a_file),
         cmocka_unit_test(test_sweep__removes_only_what_this_node_released),
         cmocka_unit_test(test_sweep__goes_beyond_one_batch),
+        cmocka_unit_test(test_sweep__reports_a_copy_that_was_released_before_the_start),
         cmocka_unit_test(test_trimmer__passes_over_an_unconfirmed_copy_for_a_growing_time),
         cmocka_unit_test(test_trimmer__pauses_after_a_failed_batch_and_then_tries_the_other_copies),
         cmocka_unit_test(test_trimmer__a_slow_batch_begins_no_more_confirmations),

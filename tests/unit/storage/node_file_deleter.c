@@ -21,6 +21,7 @@
 #include "store/blobs/read.h"
 #include "store/blobs/scan.h"
 #include "store/catalog/content/collection.h"
+#include "store/catalog/content/grace.h"
 #include "tests/lib/content_fixture.h"
 #include "tests/lib/directory.h"
 #include "tests/lib/log_count.h"
@@ -38,6 +39,11 @@
 
 static struct catalog_fixture fixture;
 
+struct blob {
+    char text[16];
+    struct digest digest;
+};
+
 static struct test_node {
     struct worker worker;
     struct content content;
@@ -47,11 +53,13 @@ static struct test_node {
     uint64_t now_ms;
     /* What the test tells the job. */
     struct repair_status repair;
-    bool lacks_space;
+    bool lacks_space, lacks_quorum;
+    const struct blob *overtaking; /* Its push reaches the log just before the next proposal. */
     /* What the job waits for. */
     uv_timer_t *timer;
     uv_work_t *work;
     struct control_propose *proposal;
+    struct control_read *read;
     /* The copies that it has reported. */
     struct digest noted[REPAIR_BATCH_MAX];
     size_t n_noted;
@@ -110,6 +118,14 @@ void control_propose(struct worker *worker, struct control_propose *request, con
     node.proposal = request;
 }
 
+void control_read(struct worker *worker, struct control_read *request, control_read_cb cb)
+{
+    (void)worker;
+    assert_null(node.read);
+    request->cb = cb;
+    node.read = request;
+}
+
 uint64_t peers_self(const struct peers *peers)
 {
     (void)peers;
@@ -155,6 +171,21 @@ static void tick(void)
     node.timer->timer_cb(node.timer);
 }
 
+static void answer_proposal(struct control_propose *proposal)
+{
+    if (node.lacks_quorum) {
+        buffer_release(&proposal->bytes);
+        proposal->cb(proposal, ERROR_UNAVAILABLE, NULL);
+        return;
+    }
+    if (node.overtaking != NULL) {
+        assert_int_equal(site_push(&fixture, node.overtaking->text, IDS(SELF, OTHER)), OK);
+        node.overtaking = NULL;
+    }
+    assert_int_equal(fixture_apply(&fixture, &proposal->bytes), OK);
+    proposal->cb(proposal, OK, &fixture.result);
+}
+
 /* Does the work of the pool and applies proposals, until the job only waits for its timer. */
 static void settle(void)
 {
@@ -169,9 +200,14 @@ static void settle(void)
             work->after_work_cb(work, 0);
         } else {
             node.proposal = NULL;
-            assert_int_equal(fixture_apply(&fixture, &proposal->bytes), OK);
-            proposal->cb(proposal, OK, &fixture.result);
+            answer_proposal(proposal);
         }
+    }
+    if (node.read != NULL) {
+        struct control_read *read = node.read;
+
+        node.read = NULL;
+        read->cb(read, node.lacks_quorum ? ERROR_UNAVAILABLE : OK);
     }
 }
 
@@ -187,6 +223,8 @@ static void run_for(uint64_t ms)
 static void start_deleter(void)
 {
     file_deleter_open(&(struct file_deleter_options){&node.worker, INTERVAL_MS, 7}, &node.deleter);
+    node.timer->timer_cb(node.timer); /* It catches up with the log. */
+    settle();
 }
 
 static void closed_cb(void *data)
@@ -252,11 +290,6 @@ static int teardown(void **state)
 }
 
 /* --- content ---------------------------------------------------------------------------------- */
-
-struct blob {
-    char text[16];
-    struct digest digest;
-};
 
 /* New content that belongs into this directory of the disk. */
 static struct blob blob_in(uint8_t directory)
@@ -388,6 +421,58 @@ static void test_drops__spare_content_that_was_pushed_again_also_after_a_restart
     start_deleter();
     run_for(INTERVAL_MS);
     assert_true(has_file(&again));
+}
+
+static void restart_node(void)
+{
+    stop_deleter();
+    blob_store_close(node.content.blobs);
+    assert_int_equal(blob_store_open(node.directory.path, &node.content.blobs, NULL), OK);
+    start_deleter();
+}
+
+static void test_drops__from_before_a_start_are_decided_again_by_the_log(void **state)
+{
+    const struct blob gone = blob_in(0xff), listed = blob_in(0xff), on_its_way = blob_in(0xff);
+    const struct blob *const blobs[] = {&listed, &gone, &on_its_way};
+    uint64_t as_of_ms;
+    struct catalog_txn txn;
+
+    (void)state;
+    for (size_t i = 0; i < COUNT(blobs); i++) {
+        drop(blobs[i]->digest);
+        write_file(blobs[i]);
+    }
+    as_of_ms = copy_time_begin(&node.worker);
+    record(&listed, BOTH);
+    node.lacks_quorum = true;
+    restart_node();
+    run_for(2 * INTERVAL_MS);
+    node.lacks_quorum = false;
+    run_for(INTERVAL_MS); /* It catches up, and then its proposals fail. */
+    node.lacks_quorum = true;
+    run_for(2 * INTERVAL_MS);
+    assert_true(has_file(&gone) && deleted().is_behind);
+    node.lacks_quorum = false;
+    node.overtaking = &on_its_way;
+    assert_true(log_count_during(run_for, 20 * INTERVAL_MS) > 0);
+    assert_true(has_file(&listed) && has_file(&on_its_way));
+    assert_false(has_file(&gone) || deleted().is_behind);
+    catalog_read(fixture.catalog, &txn);
+    assert_false(claim_holds(&txn, &gone.digest, as_of_ms)); /* A late push is refused. */
+    catalog_read_end(&txn);
+}
+
+static void test_drops__spare_an_old_file_of_content_that_the_catalog_has_again(void **state)
+{
+    const struct blob blob = blob_in(0xff);
+
+    (void)state;
+    write_file(&blob);
+    drop(blob.digest);
+    record(&blob, BOTH);
+    run_for(INTERVAL_MS);
+    assert_true(has_file(&blob));
 }
 
 static void test_drops__an_error_of_the_disk_is_a_failure_of_the_job(void **state)
@@ -561,6 +646,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(test_drops__remove_the_files_of_a_long_list_and_no_other),
         TEST(test_drops__spare_content_that_was_pushed_again_also_after_a_restart),
+        TEST(test_drops__from_before_a_start_are_decided_again_by_the_log),
+        TEST(test_drops__spare_an_old_file_of_content_that_the_catalog_has_again),
         TEST(test_drops__an_error_of_the_disk_is_a_failure_of_the_job),
         TEST(test_walk__drops_unknown_files_and_reports_only_good_unlisted_copies),
         TEST(test_walk__looks_for_lost_content_out_of_turn),

@@ -14,6 +14,7 @@
 #include "store/blobs/read.h"
 #include "store/blobs/read_times.h"
 #include "store/blobs/scan.h"
+#include "store/blobs/staging.h"
 #include "tests/lib/directory.h"
 
 #include <sys/stat.h>
@@ -34,6 +35,7 @@ static int set_up(void **state)
 
     test_directory_make(&fixture->directory);
     assert_int_equal(blob_store_open(fixture->directory.path, &fixture->store, NULL), OK);
+    blob_store_set_start_time(fixture->store, 1000);
     digest_of(DIGEST_SHA256, CONTENT, &fixture->digest);
     *state = fixture;
     return 0;
@@ -100,48 +102,81 @@ static void test_marks__a_claim_keeps_the_file(void **state)
     assert_int_equal(blob_claim(fixture->store, &fixture->digest, NULL), ERROR_NOT_FOUND);
 }
 
-static void test_marks__survive_a_restart(void **state)
+static void test_marks__are_unknown_after_a_restart_whatever_the_time_of_the_file(void **state)
 {
-    struct fixture *fixture = *state;
-
-    blob_store_set_log_time(fixture->store, 1795392000123);
-    save(fixture);
-    blob_store_close(fixture->store);
-    assert_int_equal(blob_store_open(fixture->directory.path, &fixture->store, NULL), OK);
-    assert_int_equal(drop(fixture, 1795392000123), ERROR_EXISTS);
-    assert_int_equal(drop(fixture, 1795392000124), OK);
-}
-
-/* As on a file system that keeps whole seconds: pushed, dropped and pushed again within one. */
-static void test_marks__coarse_times_do_not_lose_a_later_push(void **state)
-{
-    struct fixture *fixture = *state;
-
-    assert_int_equal(fixture->store->mark_unit_ms, 1);
-    fixture->store->mark_unit_ms = 2000;
-    blob_store_set_log_time(fixture->store, 5100);
-    save(fixture);
-    blob_store_set_log_time(fixture->store, 5300);
-    save(fixture);
-    assert_int_equal(drop(fixture, 5200), ERROR_EXISTS);
-    assert_int_equal(drop(fixture, 6000), ERROR_EXISTS);
-    assert_int_equal(drop(fixture, 6001), OK);
-}
-
-/* The start after the copy repeats a drop that came just before the last push. */
-static void test_marks__survive_a_copy_that_keeps_only_whole_seconds(void **state)
-{
-    const struct timespec times[2] = {{.tv_nsec = UTIME_OMIT}, {.tv_sec = 5}};
+    static const time_t file_times[] = {0, 5, 4000000000};
     struct fixture *fixture = *state;
     char path[BLOB_PATH_MAX];
 
-    blob_store_set_log_time(fixture->store, 5999);
-    save(fixture);
     blob_path(&fixture->digest, path);
-    assert_int_equal(utimensat(blob_directory(fixture->store, &fixture->digest), path, times, 0),
-                     0);
-    assert_int_equal(drop(fixture, 5999), ERROR_EXISTS);
-    assert_int_equal(drop(fixture, 6000), OK);
+    for (size_t i = 0; i < sizeof file_times / sizeof file_times[0]; i++) {
+        const struct timespec times[2] = {{.tv_sec = file_times[i]}, {.tv_sec = file_times[i]}};
+
+        save(fixture);
+        assert_int_equal(
+            utimensat(blob_directory(fixture->store, &fixture->digest), path, times, 0), 0);
+        blob_store_close(fixture->store);
+        assert_int_equal(blob_store_open(fixture->directory.path, &fixture->store, NULL), OK);
+        assert_int_equal(drop(fixture, 9000), ERROR_UNAVAILABLE);
+        blob_store_set_start_time(fixture->store, 7000);
+        blob_store_set_start_time(fixture->store, 8000); /* The first time is enough. */
+        assert_int_equal(drop(fixture, 7000), ERROR_UNAVAILABLE);
+        assert_int_equal(drop(fixture, 7001), OK);
+    }
+}
+
+/* Save other content whose mark needs the same slot. */
+static void save_rival(struct fixture *fixture)
+{
+    static unsigned number;
+    struct digest digest;
+    char text[16];
+
+    do {
+        snprintf(text, sizeof text, "%u", number++);
+        digest_of(DIGEST_SHA256, bytes_of_string(text), &digest);
+    } while (mark_slot_of(fixture->store, &digest) !=
+             mark_slot_of(fixture->store, &fixture->digest));
+    assert_int_equal(blob_save(fixture->store, &digest, bytes_of_string(text), NULL), OK);
+}
+
+static void test_marks__a_forgotten_one_still_keeps_the_file(void **state)
+{
+    struct fixture *fixture = *state;
+
+    blob_store_set_log_time(fixture->store, 5000);
+    save(fixture);
+    blob_store_set_log_time(fixture->store, 6000);
+    save_rival(fixture);
+    assert_int_equal(drop(fixture, 5000), ERROR_UNAVAILABLE);
+    blob_store_set_log_time(fixture->store, 7000);
+    save_rival(fixture);
+    assert_int_equal(drop(fixture, 5000), ERROR_UNAVAILABLE);
+    assert_int_equal(drop(fixture, 6001), OK);
+}
+
+static void test_marks__a_file_that_replaces_another_is_kept(void **state)
+{
+    struct fixture *fixture = *state;
+    char name[STAGING_NAME_MAX];
+    int fd;
+
+    save(fixture);
+    blob_store_set_log_time(fixture->store, 5000);
+    assert_int_equal(staging_create(fixture->store, name, &fd, NULL), OK);
+    close(fd);
+    assert_int_equal(blob_exchange(fixture->store, name, &fixture->digest, NULL), OK);
+    assert_int_equal(drop(fixture, 5000), ERROR_EXISTS);
+}
+
+static void test_marks__a_drop_needs_no_trash(void **state)
+{
+    struct fixture *fixture = *state;
+
+    save(fixture);
+    assert_int_equal(unlinkat(fixture->store->root, "trash", AT_REMOVEDIR), 0);
+    assert_int_equal(drop(fixture, 5000), OK);
+    assert_false(blob_exists(fixture->store, &fixture->digest));
 }
 
 /* The log's time may be an old one: the file is new all the same. */
@@ -197,10 +232,10 @@ static bool is_this(void *data, const struct digest *digest)
     return digest_equal(data, digest);
 }
 
-static void test_marks__quarantine_is_emptied_by_age_and_of_what_is_spare(void **state)
+static void test_marks__quarantine_loses_only_what_is_old_and_spare(void **state)
 {
     struct fixture *fixture = *state;
-    uint64_t now_ms = (uint64_t)time(NULL) * 1000, then_ms = now_ms - 60000;
+    uint64_t then_ms = clock_wall_ms() - 60000, soon_ms = clock_wall_ms() + 60000;
     struct digest digest;
     char path[256];
     FILE *file;
@@ -212,13 +247,11 @@ static void test_marks__quarantine_is_emptied_by_age_and_of_what_is_spare(void *
     file = fopen(path, "w");
     assert_non_null(file);
     fclose(file);
-    assert_int_equal(blob_store_forget_quarantined(fixture->store, then_ms, NULL, NULL), 0);
-    assert_int_equal(blob_store_forget_quarantined(fixture->store, now_ms + 60000, NULL, NULL), 1);
-    quarantine(fixture);
-    digest.raw[0] ^= 1;
     assert_int_equal(blob_store_forget_quarantined(fixture->store, then_ms, is_this, &digest), 0);
     digest.raw[0] ^= 1;
-    assert_int_equal(blob_store_forget_quarantined(fixture->store, then_ms, is_this, &digest), 1);
+    assert_int_equal(blob_store_forget_quarantined(fixture->store, soon_ms, is_this, &digest), 0);
+    digest.raw[0] ^= 1;
+    assert_int_equal(blob_store_forget_quarantined(fixture->store, soon_ms, is_this, &digest), 1);
     assert_int_equal(access(path, F_OK), 0);
 }
 
@@ -278,12 +311,13 @@ int main(void)
         MARKS_TEST(test_marks__a_drop_removes_what_is_older),
         MARKS_TEST(test_marks__a_later_push_keeps_the_file),
         MARKS_TEST(test_marks__a_claim_keeps_the_file),
-        MARKS_TEST(test_marks__survive_a_restart),
-        MARKS_TEST(test_marks__coarse_times_do_not_lose_a_later_push),
-        MARKS_TEST(test_marks__survive_a_copy_that_keeps_only_whole_seconds),
+        MARKS_TEST(test_marks__are_unknown_after_a_restart_whatever_the_time_of_the_file),
+        MARKS_TEST(test_marks__a_forgotten_one_still_keeps_the_file),
+        MARKS_TEST(test_marks__a_file_that_replaces_another_is_kept),
+        MARKS_TEST(test_marks__a_drop_needs_no_trash),
         MARKS_TEST(test_marks__a_new_file_shows_behind_an_old_mark),
         MARKS_TEST(test_marks__the_walk_finds_each_file_once),
-        MARKS_TEST(test_marks__quarantine_is_emptied_by_age_and_of_what_is_spare),
+        MARKS_TEST(test_marks__quarantine_loses_only_what_is_old_and_spare),
         MARKS_TEST(test_findings__do_not_wait_for_a_rename),
         cmocka_unit_test_setup_teardown(test_read_time__is_set_once_an_hour_and_keeps_the_mark,
                                         set_up, tear_down),
