@@ -25,11 +25,13 @@
 #include "node/content/slow_members.h"
 #include "node/content/uploads.h"
 #include "node/content/wanted_copies.h"
+#include "node/core/control/control.h"
 #include "node/core/peers/peers.h"
 #include "node/core/peers/request.h"
 #include "node/core/traffic/counts.h"
 #include "node/core/traffic/traffic.h"
 #include "node/core/worker.h"
+#include "raft/consensus.h"
 #include "store/blobs/marks.h"
 #include "store/blobs/place.h"
 #include "store/blobs/upload.h"
@@ -72,7 +74,7 @@ struct copies {
     bool is_unnamed;
     bool is_full; /* A copy failed because of a full disk. */
     enum error local_status;
-    struct reason why;     /* The last failure. */
+    struct reason why;     /* The failure to report. */
     struct pool_work save; /* The pool uses only the next two fields; slots continue meanwhile. */
     enum error save_status;
     struct reason save_why;
@@ -108,6 +110,15 @@ static void copies_holder(struct copies *job, uint64_t member)
     }
 }
 
+/* Wrong content is the reason to report, and otherwise a full disk, whatever failed after them. */
+static void copies_note_failure(struct copies *job, enum error error, const struct reason *why)
+{
+    if (error == ERROR_DIGEST || (job->local_status != ERROR_DIGEST && !job->is_full)) {
+        job->why = *why;
+    }
+    job->is_full |= error == ERROR_FULL;
+}
+
 static void count_copy(struct worker *worker, bool is_made)
 {
     struct traffic_counts *counts = traffic_counts_of(worker->traffic);
@@ -132,8 +143,7 @@ static void slot_over(struct slot *slot, enum error error, const struct reason *
             LOG_WARN("no copy on %s: %s", peers_name(job->worker->peers, slot->member).text,
                      why->text);
         }
-        job->is_full |= error == ERROR_FULL;
-        job->why = *why;
+        copies_note_failure(job, error, why);
         slot->is_down = slot->is_down || slot->state == SLOT_SENDING;
     }
     slot->state = error == OK ? SLOT_DONE : otherwise;
@@ -169,8 +179,7 @@ static void slot_commit_done(struct peer_request *request, enum error error,
     struct reason refused;
 
     if (error == OK && peer_status(request) != 201) {
-        error = fail(&refused, ERROR_PEER, "it responded to the commit with status %u",
-                     peer_status(request));
+        error = copy_send_refused(request, &refused);
         why = &refused;
     }
     slot_over(container_of(request, struct slot, commit), error, why, SLOT_IDLE);
@@ -203,8 +212,7 @@ static void copies_local_over(struct copies *job, enum error error, const struct
         job->is_local_done = true;
         copies_holder(job, peers_self(job->worker->peers));
     } else {
-        job->is_full |= error == ERROR_FULL;
-        job->why = *why;
+        copies_note_failure(job, error, why);
     }
     copies_next(job);
 }
@@ -472,6 +480,24 @@ static void copies_hedge(struct copies *job, size_t n_more, uint64_t after_ms)
     CHECK(uv_timer_start(&job->hedge, hedge_cb, after_ms, 0) == 0);
 }
 
+/* A client that sends the bytes again must not be left with only one copy that can be read. */
+static void forget_dead_holders(struct worker *worker, struct blob_record *known)
+{
+    struct consensus_status log;
+    size_t n = 0;
+
+    control_status(worker->control, &log);
+    for (size_t i = 0; i < known->n_holders; i++) {
+        const struct member_status *member = consensus_find_member(&log, known->holders[i]);
+
+        if ((member == NULL || member->connected) &&
+            !peers_avoids(worker->peers, known->holders[i])) {
+            known->holders[n++] = known->holders[i];
+        }
+    }
+    known->n_holders = n;
+}
+
 /* Find the members that should have the content, and its known holders, which need not get it
  * again. */
 static unsigned copies_place(struct copies *job, const struct copies_options *options,
@@ -484,6 +510,9 @@ static unsigned copies_place(struct copies *job, const struct copies_options *op
     catalog_read(job->worker->catalog, &txn);
     is_known = catalog_blob(&txn, &job->digest, known) == OK;
     catalog_read_end(&txn);
+    if (is_known && options->uuid != NULL) {
+        forget_dead_holders(job->worker, known);
+    }
     return is_known                ? known->slot
            : options->uuid != NULL ? placement_slot(bytes_of_string(options->uuid))
                                    : placement_slot_of_digest(&job->digest);

@@ -80,6 +80,15 @@ static void send_taken(struct peer_request *request)
     send_read(container_of(request, struct copy_send, request));
 }
 
+enum error copy_send_refused(struct peer_request *request, struct reason *why)
+{
+    if (peer_status(request) == 507) {
+        return fail(why, ERROR_FULL, "the disk of another node is full");
+    }
+    return fail(why, ERROR_PEER, "the other node responded to a copy with status %u",
+                peer_status(request));
+}
+
 static void send_done(struct peer_request *request, enum error error, const struct reason *why)
 {
     struct copy_send *send = container_of(request, struct copy_send, request);
@@ -88,9 +97,7 @@ static void send_done(struct peer_request *request, enum error error, const stru
     send->status = error;
     send->why = *why;
     if (error == OK && peer_status(request) != 201) {
-        send->status = fail(&send->why, peer_status(request) == 507 ? ERROR_FULL : ERROR_PEER,
-                            "the other node responded to a copy with status %u",
-                            peer_status(request));
+        send->status = copy_send_refused(request, &send->why);
     }
     send_over(send);
 }

@@ -40,4 +40,7 @@ void copy_send_start(struct copy_send *send, struct worker *worker, uint64_t mem
 /* The callback is still called. */
 void copy_send_cancel(struct copy_send *send);
 
+/* The error for a member's answer other than 201 to a copy: ERROR_FULL or ERROR_PEER. */
+enum error copy_send_refused(struct peer_request *request, struct reason *why) MUST_USE;
+
 #endif

@@ -141,19 +141,15 @@ void uploads_set_note(struct uploads *uploads, const char *note)
     uv_mutex_unlock(&uploads->lock);
 }
 
-bool uploads_add_note(struct uploads *uploads, struct reason *why)
+void uploads_add_note(struct uploads *uploads, struct reason *why)
 {
-    bool has_note;
-
     uv_mutex_lock(&uploads->lock);
-    has_note = uploads->note[0] != '\0';
-    if (has_note && why != NULL) {
+    if (uploads->note[0] != '\0' && why != NULL) {
         const struct reason first = *why;
 
         fail(why, ERROR_FULL, "%.220s; %s", first.text, uploads->note);
     }
     uv_mutex_unlock(&uploads->lock);
-    return has_note;
 }
 
 static enum error check_space(struct uploads *uploads, uint64_t kept, struct reason *why)
@@ -230,6 +226,12 @@ enum error session_take_room(struct session *session, uint64_t more, struct reas
     bytes = session->account->bytes;
     if (session->is_canceled) {
         error = upload_fail_unknown(why);
+    } else if (bytes + more > limit && uploads->bytes_per_actor == 0) {
+        error = fail(why, ERROR_FULL,
+                     "the disk of %s is too full for this upload: it has room for %" PRIu64
+                     " bytes of one user's unfinished uploads; free up space on that node "
+                     "(`caisson gc run` shows how)",
+                     uploads->name, limit);
     } else if (bytes + more > limit) {
         error = fail(why, ERROR_DENIED,
                      "your unfinished uploads use %" PRIu64
@@ -244,9 +246,8 @@ enum error session_take_room(struct session *session, uint64_t more, struct reas
         uploads->streaming_until_ms = clock_monotonic_ms() + STREAMING_MS;
     }
     uv_mutex_unlock(&uploads->lock);
-    /* That limit shrinks with the free space, so it is the first sign of a full disk. */
-    if (error == ERROR_DENIED && uploads->bytes_per_actor == 0 && uploads_add_note(uploads, why)) {
-        return ERROR_FULL;
+    if (error == ERROR_FULL) {
+        uploads_add_note(uploads, why);
     }
     return error;
 }
@@ -600,7 +601,7 @@ enum upload_presence uploads_presence(struct worker *worker, struct bytes uuid)
 }
 
 bool uploads_hand_over(struct uploads *uploads, struct bytes uuid, struct bytes repository,
-                       struct bytes actor, uv_loop_t *loop)
+                       struct bytes actor, uv_loop_t *loop, enum digest_algorithm *algorithm)
 {
     struct session *session;
     bool is_empty;
@@ -615,6 +616,7 @@ bool uploads_hand_over(struct uploads *uploads, struct bytes uuid, struct bytes 
     }
     uv_mutex_unlock(&uploads->lock);
     if (is_empty) {
+        *algorithm = upload_algorithm(session->upload);
         session_free(session, loop);
     }
     return is_empty;

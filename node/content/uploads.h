@@ -25,7 +25,8 @@ struct worker;
 #define UPLOAD_TARGETS_MAX       8
 #define UPLOAD_USER_HEADER       "X-Caisson-Uploader" /* The user who owns the upload. */
 #define UPLOAD_REPOSITORY_HEADER "X-Caisson-Upload-Repository"
-#define UPLOAD_PRESENCE_HEADER   "X-Caisson-Upload-Presence" /* enum upload_presence */
+#define UPLOAD_PRESENCE_HEADER   "X-Caisson-Upload-Presence"  /* enum upload_presence */
+#define UPLOAD_ALGORITHM_HEADER  "X-Caisson-Upload-Algorithm" /* Sent with a hand-over. */
 #define UPLOADS_PER_ACTOR        100
 #define UPLOADS_IDLE_MS          (60u * 60 * 1000)
 #define UPLOADS_ABANDONED_MS     (60u * 1000)
@@ -131,8 +132,8 @@ uint64_t uploads_kept_free(const struct uploads *uploads);
 /* Sets a note that explains why the disk is filling up, for the errors of the functions below.
  * Pass "" if there is no particular reason. */
 void uploads_set_note(struct uploads *uploads, const char *note);
-/* Appends that note to a message about a full disk. Returns false if there is no note. */
-bool uploads_add_note(struct uploads *uploads, struct reason *why);
+/* Appends that note to a message about a full disk. */
+void uploads_add_note(struct uploads *uploads, struct reason *why);
 /* Returns ERROR_FULL if the free space is below the threshold. The reason contains this node's
  * name and the free bytes. */
 enum error uploads_check_space(struct uploads *uploads, struct reason *why) MUST_USE;
@@ -140,8 +141,8 @@ enum error uploads_check_space(struct uploads *uploads, struct reason *why) MUST
  * because a manifest completes a push. */
 enum error uploads_check_last_space(struct uploads *uploads, struct reason *why) MUST_USE;
 /* Call this before writing `more` bytes to a session. Returns ERROR_FULL like
- * uploads_check_space(), or ERROR_DENIED if the session's user has too many bytes in unfinished
- * uploads on this node. */
+ * uploads_check_space(), and if the session's user would take too much of the free space. Returns
+ * ERROR_DENIED only for a limit that an administrator has set. */
 enum error session_take_room(struct session *session, uint64_t more, struct reason *why) MUST_USE;
 /* Returns true if a client's upload, or a copy of one, has just delivered a full piece of data. */
 bool uploads_are_streaming(struct uploads *uploads);
@@ -219,9 +220,9 @@ enum upload_presence {
 enum upload_presence uploads_presence(struct worker *worker, struct bytes uuid);
 /* Removes the actor's upload into the repository if it is empty and no request is working on it, so
  * that the member that asks can continue it. Returns true for at most one caller. Disk work runs on
- * loop. */
+ * loop. After true, algorithm is the one that the client announced. */
 bool uploads_hand_over(struct uploads *uploads, struct bytes uuid, struct bytes repository,
-                       struct bytes actor, uv_loop_t *loop);
+                       struct bytes actor, uv_loop_t *loop, enum digest_algorithm *algorithm);
 
 /* Describes a client's unfinished upload that began on this node, for display to users. */
 struct upload_view {

@@ -33,6 +33,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <time.h>
 
 /* Answers. The handler's headers are sent between the status line and the common headers. Answers
@@ -388,6 +389,17 @@ void exchange_answer_json(struct exchange *exchange, unsigned status, json_t *va
 /* Has room for the reason of a gate with its remedy. */
 #define MESSAGE_SIZE 4096
 
+/* Many reasons come from the disk or the log, which know no remedy. */
+static void add_space_advice(char message[MESSAGE_SIZE])
+{
+    size_t size = strlen(message);
+
+    if (strstr(message, "caisson gc run") == NULL) {
+        snprintf(message + size, MESSAGE_SIZE - size,
+                 "; free up disk space (`caisson gc run` shows how)");
+    }
+}
+
 void exchange_fail_with(struct exchange *exchange, const struct oci_error *answer,
                         json_t *detail_taken, const char *text)
 {
@@ -410,6 +422,9 @@ void exchange_fail_with(struct exchange *exchange, const struct oci_error *answe
         return;
     }
     remedy_respell_in_error(text, message, sizeof message);
+    if (status == 507) {
+        add_space_advice(message);
+    }
     names_hide(exchange, message, sizeof message);
     names_hide_in(exchange, detail_taken);
     exchange_record_why(exchange, message);

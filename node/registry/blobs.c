@@ -86,6 +86,9 @@ static void promise_cb(struct grace_keep *keep)
     } else if (keep->status == ERROR_BLOB_UNKNOWN) {
         exchange_fail(exchange, keep->status,
                       &(struct reason){"the repository no longer has this blob"});
+    } else if (keep->status == ERROR_FULL) {
+        exchange_fail(exchange, keep->status,
+                      &(struct reason){"the leader has no space to record that the blob is kept"});
     } else {
         exchange_fail(
             exchange, keep->status,

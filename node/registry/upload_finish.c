@@ -70,7 +70,9 @@ static void store_copies(struct upload_request *request);
 static void commit_failed(struct upload_request *request, enum error error,
                           const struct command_result *result)
 {
-    if (error != OK) {
+    if (error == ERROR_FULL) {
+        request->error = fail(&request->why, error, "the leader has no space to record the blob");
+    } else if (error != OK) {
         request->error = fail(&request->why, error,
                               "the blob is stored, but the cluster could not confirm it: no quorum "
                               "or no leader; send the same PUT again");

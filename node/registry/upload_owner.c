@@ -20,6 +20,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/digest.h"
 #include "base/error.h"
 #include "base/memory.h"
 #include "node/content/content.h"
@@ -39,9 +40,11 @@
 #include "node/http/remote_name.h"
 #include "node/http/response.h"
 #include "raft/consensus.h"
+#include "store/blobs/upload.h"
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 struct search {
     struct exchange *exchange;
@@ -199,6 +202,14 @@ static void search_note(struct search *search, uint64_t presence)
     search->has_rival |= presence == UPLOAD_TENTATIVE;
 }
 
+/* name is empty if the origin runs a version before 0.11. */
+static void take_algorithm(struct search *search, const char *name)
+{
+    if (search->tentative != NULL && strcmp(name, digest_algorithm_name(DIGEST_SHA512)) == 0) {
+        upload_expect(search->tentative->upload, DIGEST_SHA512);
+    }
+}
+
 static void answer_cb(struct peer_request *request, enum error error, const struct reason *why)
 {
     struct search *search = container_of(request, struct search, request);
@@ -210,6 +221,7 @@ static void answer_cb(struct peer_request *request, enum error error, const stru
     if (error == ERROR_CANCELED) {
         search_fail(search, ERROR_PEER, why);
     } else if (presence == UPLOAD_HANDED_OVER) {
+        take_algorithm(search, peer_answer_header(request, UPLOAD_ALGORITHM_HEADER));
         search_serve(search);
     } else if (presence == UPLOAD_HERE) {
         search_forward(search);

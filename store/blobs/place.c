@@ -49,7 +49,7 @@ static int rename_new(int from_directory, const char *from, int to_directory, co
 /* What a rename has put under a blob's name. */
 struct placed {
     ino_t inode;
-    uint64_t changes; /* Of its struct mark_slot. */
+    uint64_t changes; /* The count in its struct mark_slot. */
 };
 
 /* Remove the name, unless it may now belong to another file, or the file may have been claimed: the

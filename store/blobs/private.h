@@ -16,7 +16,7 @@
 
 /* See store/blobs/marks.c. */
 struct mark_slot {
-    uint64_t key, mark_ms; /* Of the blob that was marked last. */
+    uint64_t key, mark_ms; /* They belong to the blob that was marked last. */
     uint64_t forgotten_ms; /* No other blob of this slot was marked later. */
     uint64_t changes;      /* How often a file of this slot was claimed, replaced or collected. */
 };

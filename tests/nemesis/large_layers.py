@@ -35,10 +35,10 @@ class Push:
         yield
         self.silence = max(self.silence, time.monotonic() - begun)
 
-    def begin(self):
+    def begin(self, node=1):
         self.repository = next(REPOSITORIES)
         query = "?digest-algorithm=sha512" if self.digest.startswith("sha512") else ""
-        begun = self.cluster.call(1, f"/v2/{self.repository}/blobs/uploads/{query}", "POST", b"")
+        begun = self.cluster.call(node, f"/v2/{self.repository}/blobs/uploads/{query}", "POST", b"")
         self.location = begun.headers["Location"]
 
     def send(self, first, end, half_way=lambda: None):
@@ -78,11 +78,12 @@ def repeated(push):
 
 
 def resumed_after_a_restart(push):
-    push.send(0, push.size - 1)
+    """The node checks the earlier bytes while the rest arrives."""
+    push.send(0, push.size // 2)
     assert push.cluster.stop(1) == 0
     push.cluster.start()
     push.cluster.wait_ready()
-    push.send(push.size - 1, push.size)
+    push.send(push.size // 2, push.size)
 
 
 def resumed_after_a_lost_connection(push):

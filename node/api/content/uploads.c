@@ -1,6 +1,7 @@
 #include "node/api/content/content.h"
 
 #include "base/bytes.h"
+#include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "base/memory.h"
@@ -218,10 +219,14 @@ static void get_presence(struct exchange *exchange)
 static void post_claim(struct exchange *exchange)
 {
     struct worker *worker = exchange_worker(exchange);
+    enum digest_algorithm algorithm;
 
     if (uploads_hand_over(worker->content->uploads, exchange_parameter(exchange, "id"),
                           exchange_header(exchange, UPLOAD_REPOSITORY_HEADER),
-                          exchange_header(exchange, UPLOAD_USER_HEADER), &worker->loop)) {
+                          exchange_header(exchange, UPLOAD_USER_HEADER), &worker->loop,
+                          &algorithm)) {
+        exchange_set_header(exchange, UPLOAD_ALGORITHM_HEADER, "%s",
+                            digest_algorithm_name(algorithm));
         answer_presence(exchange, UPLOAD_HANDED_OVER);
     } else {
         get_presence(exchange);

@@ -229,9 +229,10 @@ def test_the_bucket_is_down_until_the_disk_is_full(bucket, fresh_cluster):
             while (answer := push(data := content(len(waiting), MIB))).status == 201:
                 waiting.append(caisson.digest_of(data))
                 assert len(waiting) < 30, "the disk is smaller than that"
-            return answer.status == 507 and answer
-        message = caisson.wait_until(is_refused, 30, "507").error()[1]
-        assert "to the bucket" in message and "closed for repairs" in message, message
+            assert answer.status == 507, answer
+            return "to the bucket" in answer.error()[1] and answer
+        message = caisson.wait_until(is_refused, 30, "the refusal names the bucket").error()[1]
+        assert "closed for repairs" in message, message
         assert all(record(cluster, one)["object"] == {"state": "waiting"} and pull(cluster, 1, "app", one)
                    for one in waiting)
         assert pull(cluster, 1, "app", cached), "a copy stays while its object cannot be read"

@@ -135,6 +135,28 @@ def bytes_read_once_quiet(cluster):
     return caisson.wait_until(check, 30, "nodes that read nothing")
 
 
+def test_a_repeated_push_does_not_count_on_a_dead_holder(fresh_cluster):
+    cluster = fresh_cluster()
+    cluster.make_leader(1)
+    assert cluster.call(1, "/api/v1/settings", "PUT", {"copies": 2, "write_quorum": 2}).status in (200, 204)
+
+    def push_to_nodes_1_and_2(size):
+        for attempt in range(50):
+            data = caisson.random.Random(attempt).randbytes(size)
+            digest = cluster.push_blob(1, "again/app", data)
+            caisson.wait_until(lambda: is_settled(cluster) and len(on_disks(cluster, (1, 2, 3), digest)) == 2, 30,
+                               "two copies")
+            if on_disks(cluster, (1, 2, 3), digest) == [1, 2]:
+                return data
+        raise AssertionError("no layer was placed on nodes 1 and 2")
+
+    layers = [push_to_nodes_1_and_2(size) for size in (300_000, 3_000_000)]
+    cluster.kill(2)
+    caisson.wait_until(lambda: not cluster.status(1)["can_lose_a_node"]["yes"], 30, "node 2 is missed")
+    for data in layers:
+        assert on_disks(cluster, (1, 3), cluster.push_blob(1, "again/app", data)) == [1, 3]
+
+
 def test_known_content_goes_over_no_link(cluster):
     """A mount, and a push of existing content: nothing is sent to the other nodes."""
     size = 8 * 1024 * 1024

@@ -43,6 +43,16 @@ def test_no_node_reads_a_layer_again_for_sha512(nodes, case):
     assert (cluster.bytes_read(second) - before) / large_layers.MIB < SIZE / 3
 
 
+def test_sha512_moves_with_an_upload_that_began_at_another_node(nodes):
+    cluster = nodes(3)
+    cluster.make_leader(1)
+    push = large_layers.Push(cluster, SIZE, "sha512")
+    push.begin(node=2)
+    push.send(0, SIZE)
+    cluster.kill(5 - push.second_node())  # It would fetch its copy after the 201.
+    assert push.finish() < SIZE / 3
+
+
 def test_a_copy_that_is_behind_is_completed_before_the_201(nodes):
     cluster = nodes(3)
     cluster.make_leader(1)

@@ -430,7 +430,7 @@ def test_full__one_user_leaves_room_for_others(on_disks):
         if answer.status != 202:
             break
         sent += len(piece)
-    assert answer.status == 403 and "upload_bytes_per_user" in answer.error()[1], answer
+    assert answer.status == 507 and "caisson gc run" in answer.error()[1], answer
     assert room // 2 < sent < room * 4 // 5, (sent, room)
     made = cluster.call(1, "/api/v1/users/bob", "PUT",
                         {"password": "a long password", "bindings": [
@@ -465,3 +465,18 @@ def test_full__btrfs_overwrites_what_the_node_has_taken():
             if number % 10 == 0:
                 harness.command("sync", "-f", disk.path, check=False)
         assert cluster.call(1, "/v2/room/a/manifests/t29").status == 200
+
+
+def test_full__nodes_that_have_no_room_for_a_copy_are_reported_as_full(on_disks):
+    """They are above the mark, so the upload begins, and they refuse it half way."""
+    cluster, disks = on_disks()
+    for node in (2, 3):
+        disks[node].fill(MARK + 10 * MIB)
+    layer = random.Random("no copy").randbytes(30 * MIB)
+    for way in ("PUT", "PATCH"):
+        location = start_upload(cluster, 1).headers["Location"]
+        if way == "PATCH":
+            location = cluster.call(1, location, "PATCH", layer[::-1]).headers["Location"]
+        answer = cluster.call(1, f"{location}?digest={caisson.digest_of(layer if way == 'PUT' else layer[::-1])}",
+                              "PUT", layer if way == "PUT" else b"")
+        assert answer.status == 507 and "caisson gc run" in answer.error()[1], (way, answer, cluster.logs())

@@ -81,7 +81,7 @@ static void open_cluster(const struct push *push)
 {
     uint64_t slow[MEMBERS_MAX];
 
-    scripted_open(push->members != NULL ? push->members : "---");
+    scripted_log_open(push->members != NULL ? push->members : "---");
     scripted.self.id = push->self != 0 ? push->self : 1;
     scripted.down = push->down;
     for (size_t n = scripted_ids(push->slow, slow); n > 0; n--) {
@@ -289,6 +289,8 @@ static void test_copies__known_holders_count_once_the_bytes_are_compared(void **
     static const struct push pushes[] = {
         {"the first is known", .known = "2", .asked = "", .holders = "1"},
         {"the last is known", .known = "3", .asked = "", .holders = "1"},
+        {"a known holder is down", .known = "2", .down = "2", .asked = "3", .steps = {{3, 201, ""}},
+         .holders = "13"},
         {"this node is known", .known = "1", .asked = "2", .steps = {{2, 201, ""}},
          .holders = "12"},
         {"a known holder that has the upload must commit it", .known = "2", .staged = "2",
