@@ -434,7 +434,8 @@ static void restart_node(void)
 static void test_drops__from_before_a_start_are_decided_again_by_the_log(void **state)
 {
     const struct blob gone = blob_in(0xff), listed = blob_in(0xff), on_its_way = blob_in(0xff);
-    const struct blob *const blobs[] = {&listed, &gone, &on_its_way};
+    const struct blob gone_too = blob_in(0xff);
+    const struct blob *const blobs[] = {&listed, &on_its_way, &gone, &gone_too};
     uint64_t as_of_ms;
     struct catalog_txn txn;
 
@@ -457,7 +458,7 @@ static void test_drops__from_before_a_start_are_decided_again_by_the_log(void **
     node.overtaking = &on_its_way;
     assert_true(log_count_during(run_for, 20 * INTERVAL_MS) > 0);
     assert_true(has_file(&listed) && has_file(&on_its_way));
-    assert_false(has_file(&gone) || deleted().is_behind);
+    assert_false(has_file(&gone) || has_file(&gone_too) || deleted().is_behind);
     catalog_read(fixture.catalog, &txn);
     assert_false(claim_holds(&txn, &gone.digest, as_of_ms)); /* A late push is refused. */
     catalog_read_end(&txn);
@@ -466,13 +467,16 @@ static void test_drops__from_before_a_start_are_decided_again_by_the_log(void **
 static void test_drops__spare_an_old_file_of_content_that_the_catalog_has_again(void **state)
 {
     const struct blob blob = blob_in(0xff);
+    uint64_t index;
 
     (void)state;
     write_file(&blob);
     drop(blob.digest);
     record(&blob, BOTH);
+    index = fixture.index;
     run_for(INTERVAL_MS);
     assert_true(has_file(&blob));
+    assert_int_equal(fixture.index, index); /* Nothing is in doubt, so nothing is proposed. */
 }
 
 static void test_drops__an_error_of_the_disk_is_a_failure_of_the_job(void **state)
