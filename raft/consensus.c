@@ -490,6 +490,7 @@ enum error consensus_open(const struct consensus_options *options, struct consen
     consensus->is_retired = options->is_retired;
     consensus->advise = options->advise;
     consensus->data = options->data;
+    consensus->gossip.borrowed_space = options->borrowed_space;
     consensus->gossip.kept_free = options->kept_free;
     consensus->directory = memory_string(options->directory);
     consensus->state = RAFT_UNAVAILABLE;

@@ -122,6 +122,8 @@ struct consensus_options {
     bool (*is_retired)(void *data, uint64_t id);
     /* Writes what the operator can do about a member that stops for good. May be NULL. */
     void (*advise)(void *data, enum exclusion kind, struct reason *out);
+    /* Returns the bytes of used disk space that are still reported as free. May be NULL. */
+    uint64_t (*borrowed_space)(void *data);
     void *data;
 };
 

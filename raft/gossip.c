@@ -241,13 +241,15 @@ static void send_state_to_all(struct consensus *consensus, const struct gossip_l
 static void look_at_disk(struct consensus *consensus)
 {
     struct gossip *gossip = &consensus->gossip;
+    uint64_t borrowed = gossip->borrowed_space != NULL ? gossip->borrowed_space(consensus->data)
+                                                       : 0;
     struct statvfs space;
 
     if (statvfs(consensus->directory, &space) == 0) {
         /* Free bytes are useless without free inodes. */
         gossip->free_bytes = space.f_files > 0 && space.f_favail < DURABLE_FILES_KEPT
                                  ? 0
-                                 : (uint64_t)space.f_bavail * space.f_frsize;
+                                 : (uint64_t)space.f_bavail * space.f_frsize + borrowed;
         gossip->total_bytes = (uint64_t)space.f_blocks * space.f_frsize;
     }
 }

@@ -59,6 +59,7 @@ struct gossip {
     uint64_t due_ms;
     struct gossip_links told; /* This member's own at the last tick; all were told of changes. */
     uint64_t free_bytes, total_bytes, kept_free;
+    uint64_t (*borrowed_space)(void *data);
     uint64_t note, signs; /* Atomic: consensus_note(), consensus_signs(). */
     /* Atomic: the moment of consensus_note_current() by the monotonic clock, if has_current. */
     int64_t current_ms;

@@ -20,6 +20,7 @@
 #include "node/download/download.h"
 #include "node/download/growing_file.h"
 #include "node/download/origin.h"
+#include "node/download/owner_order.h"
 #include "node/download/private.h"
 #include "node/download/room.h"
 #include "node/download/wrong.h"
@@ -319,7 +320,8 @@ static void tick(struct periodic *job)
 
         download_tick(download);
         if (list_is_empty(&download->followers)) {
-            poll_idle(download, now - download->idle_ms, is_full && download->transit.size == 0);
+            poll_idle(download, now - download->idle_ms,
+                      download->transit.size > 0 ? room_is_overdrawn(downloads) : is_full);
         }
         reap(downloads, download);
     }
@@ -352,6 +354,7 @@ struct downloads *downloads_open(struct worker *home, const struct origin *origi
     downloads->free_min = free_min;
     downloads->items_max = items_max;
     downloads->opened_ms = clock_monotonic_ms();
+    downloads->order = owner_order_open(home);
     list_init(&downloads->items);
     list_init(&downloads->waiting);
     periodic_init(&downloads->job, &home->loop, tick, closed);
@@ -371,5 +374,6 @@ void downloads_close(struct downloads *downloads, void (*closed_cb)(void *data),
 
 void downloads_release(struct downloads *downloads)
 {
+    owner_order_close(downloads->order);
     free(downloads);
 }

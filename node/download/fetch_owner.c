@@ -21,7 +21,7 @@ bool member_is_away(struct worker *worker, uint64_t member)
     return !consensus_is_connected(&log, member);
 }
 
-static size_t fetch_owners(struct worker *worker, unsigned slot, uint64_t out[MEMBERS_MAX])
+size_t fetch_owners(struct worker *worker, unsigned slot, uint64_t out[MEMBERS_MAX])
 {
     uint64_t ids[MEMBERS_MAX], self = peers_self(worker->peers);
     size_t n = members_for(worker, slot, ids), n_out = 0;
@@ -34,18 +34,6 @@ static size_t fetch_owners(struct worker *worker, unsigned slot, uint64_t out[ME
     /* If this node is in no list yet, it has just started, and comes last. */
     out[n_out < MEMBERS_MAX ? n_out : MEMBERS_MAX - 1] = self;
     return n_out < MEMBERS_MAX ? n_out + 1 : MEMBERS_MAX;
-}
-
-size_t fetch_owners_of_repository(struct worker *worker, struct bytes repository,
-                                  uint64_t out[MEMBERS_MAX])
-{
-    return fetch_owners(worker, placement_slot(repository), out);
-}
-
-size_t fetch_owners_of_blob(struct worker *worker, const struct digest *digest,
-                            uint64_t out[MEMBERS_MAX])
-{
-    return fetch_owners(worker, placement_slot_of_digest(digest), out);
 }
 
 bool keeps_repository(struct worker *worker, const struct consensus_status *log,

@@ -18,11 +18,8 @@ struct worker;
  * enough that this link is down. */
 bool member_is_away(struct worker *worker, uint64_t member);
 /* All members that may be asked, in order, up to this one, which asks the upstream itself. Returns
- * their number, at least 1. */
-size_t fetch_owners_of_repository(struct worker *worker, struct bytes repository,
-                                  uint64_t out[MEMBERS_MAX]);
-size_t fetch_owners_of_blob(struct worker *worker, const struct digest *digest,
-                            uint64_t out[MEMBERS_MAX]);
+ * their number, at least 1. slot: of the repository or the blob. */
+size_t fetch_owners(struct worker *worker, unsigned slot, uint64_t out[MEMBERS_MAX]);
 /* Is this node the repository's fetch owner among the members that the log has a link to? For work
  * that a timer starts: in a quiet cluster no request fails, so member_is_away() never finds out. */
 bool keeps_repository(struct worker *worker, const struct consensus_status *log,

@@ -13,11 +13,14 @@
  * never change; the others, except the atomic ones, belong to the home worker's thread. */
 
 struct origin;
+struct owner_order;
 struct worker;
 
 /* One member's answer to another whose download began with wrong content (node/download/wrong.h):
  * the status of ERROR_DIGEST in node/http/error.c. */
 #define DOWNLOAD_WRONG_STATUS 400u
+/* The same for ERROR_IO, the member's own trouble. After it, every release asks the next member. */
+#define DOWNLOAD_TROUBLE_STATUS 500u
 
 struct downloads {
     struct worker *home;
@@ -30,6 +33,7 @@ struct downloads {
     struct list waiting; /* Followers whose download has no room yet. */
     bool is_closed;      /* For followers that leave later. */
     struct wrong_digests wrong;
+    struct owner_order *order; /* The lookups of remotes use it too. */
     atomic_uint_fast64_t n_items, n_followers, n_wrong;
 };
 

@@ -39,8 +39,8 @@ enum error room_fail(const struct downloads *downloads, struct reason *why)
     const struct peers *peers = downloads->home->peers;
 
     return fail(why, ERROR_FULL,
-                "the disk of %s has no room for this blob; free up space on that node "
-                "(`caisson gc run` shows how)",
+                "the disk of %s has no room for this blob: free up space there (`caisson gc run` "
+                "shows how)",
                 peers_name(peers, peers_self(peers)).text);
 }
 
@@ -53,6 +53,13 @@ enum error room_check(struct downloads *downloads, uint64_t size, struct reason 
         return OK;
     }
     return why != NULL ? room_fail(downloads, why) : ERROR_FULL;
+}
+
+bool room_is_overdrawn(struct downloads *downloads)
+{
+    struct blob_store *blobs = downloads->home->content->blobs;
+
+    return transit_reserved(blobs) > transit_budget(blobs, downloads->free_min);
 }
 
 /* Files without clients give way, the oldest first. */

@@ -33,6 +33,8 @@ struct room room_find(struct downloads *downloads, const struct follower *follow
 enum error room_check(struct downloads *downloads, uint64_t size, struct reason *why) MUST_USE;
 /* Returns ERROR_FULL, with that reason. */
 enum error room_fail(const struct downloads *downloads, struct reason *why);
+/* True if the transit files exceed their budget, because the free space has shrunk. */
+bool room_is_overdrawn(struct downloads *downloads);
 /* Call every DOWNLOADS_TICK_MS: takes connections from clients that have stopped reading. */
 void room_tick(struct downloads *downloads);
 

@@ -25,6 +25,7 @@
 #include "node/download/downloads.h"
 #include "node/download/fetch_owner.h"
 #include "node/download/origin.h"
+#include "node/download/owner_order.h"
 #include "node/download/private.h"
 #include "node/http/error_reason.h"
 #include "store/catalog/catalog_read.h"
@@ -47,6 +48,10 @@ static void source_next(struct source *source);
 static void source_over(struct source *source, enum error error, const struct reason *why)
 {
     PRE(source->state == SOURCE_CHOOSING || source->state == SOURCE_AT_ORIGIN);
+    if (error == OK && source->next > source->n_holders) {
+        owner_order_note_answer(source->downloads->order, source->repository,
+                                source->members[source->next - 1]);
+    }
     source->state = SOURCE_OVER;
     buffer_release(&source->error_body);
     source->events->done(source, error, why);
@@ -55,6 +60,14 @@ static void source_over(struct source *source, enum error error, const struct re
 static struct peer_name name_of(const struct source *source, uint64_t member)
 {
     return peers_name(source->downloads->home->peers, member);
+}
+
+/* The member that was asked last, or this node, could not get the blob from the origin. */
+static void note_trouble(const struct source *source)
+{
+    owner_order_note_trouble(source->downloads->order, source->repository,
+                             source->members[source->next - 1],
+                             clock_monotonic_ms() - source->asked_ms);
 }
 
 void source_skip(struct source *source, size_t size)
@@ -91,6 +104,7 @@ void source_end(struct source *source, enum error error, const struct reason *wh
         source_over(source, error, why);
         return;
     }
+    note_trouble(source);
     source->trouble = *why;
     source->state = SOURCE_CHOOSING;
     source->pace = (struct pace){0};
@@ -232,13 +246,16 @@ static void member_done(struct peer_request *request, enum error error, const st
         read_refusal(source, &refusal);
         source_over(source, ERROR_DIGEST, &refusal);
     } else if (status == 503 && buffer_status(&source->error_body) == OK) {
-        /* The origin has refused. For trouble of its own, a member has 500 or 507. */
+        /* The origin has refused. */
         read_refusal(source, &refusal);
         source_over(source, ERROR_UNAVAILABLE, &refusal);
     } else {
         read_refusal(source, &refusal);
         LOG_INFO("%s: %s did not return a blob: %s", source->repository, peer_name_of(request).text,
                  error != OK ? why->text : refusal.text);
+        if (status == DOWNLOAD_TROUBLE_STATUS) {
+            note_trouble(source);
+        }
         source->next -= may_go_on(source, error);
         source_next(source);
     }
@@ -288,6 +305,7 @@ static void source_next(struct source *source)
         return;
     }
     pace_interrupt(&source->pace);
+    source->asked_ms = clock_monotonic_ms();
     log_origin_set(&source->demand.client);
     if (source->next++ == source->self) {
         ask_origin(source);
@@ -351,30 +369,37 @@ static void add_self(struct source *source)
     source->members[source->n++] = self;
 }
 
-/* Add the members that may have a way to the origin, after this node has found none. */
-static void add_substitutes(struct source *source)
+static size_t rank(const struct source *source, bool is_trial, uint64_t out[MEMBERS_MAX])
 {
-    struct worker *home = source->downloads->home;
-    uint64_t ids[MEMBERS_MAX];
-    size_t n = members_for(home, placement_slot_of_digest(&source->digest), ids);
+    const struct owner_request request = {.repository = source->repository,
+                                          .slot = placement_slot_of_digest(&source->digest),
+                                          .is_no_trial = !is_trial};
 
-    PRE(source->n == source->self + 1);
-    for (size_t i = 0; i < n; i++) {
-        if (ids[i] != peers_self(home->peers) && !member_is_away(home, ids[i]) &&
-            !members_contain(source->members, source->first_held_only, ids[i])) {
-            source->members[source->n++] = ids[i];
-        }
+    return owner_order_of(source->downloads->order, &request, out);
+}
+
+/* Add the members that come before this node in contacting the origin. */
+static void add_fetch_owners(struct source *source)
+{
+    uint64_t ids[MEMBERS_MAX], self = peers_self(source->downloads->home->peers);
+    size_t n = rank(source, true, ids);
+
+    for (size_t i = 0; i < n && ids[i] != self; i++) {
+        add(source, ids[i]);
     }
 }
 
-/* Add the member that contacts the origin, and its substitutes. */
-static void add_fetch_owners(struct source *source)
+/* Add the members that may have a way to the origin, after this node has found none. */
+static void add_substitutes(struct source *source)
 {
-    uint64_t members[MEMBERS_MAX];
-    size_t n = fetch_owners_of_blob(source->downloads->home, &source->digest, members);
+    uint64_t ids[MEMBERS_MAX], self = peers_self(source->downloads->home->peers);
+    size_t n = rank(source, false, ids);
 
-    for (size_t i = 0; i + 1 < n; i++) { /* The last one is this node. */
-        add(source, members[i]);
+    PRE(source->n == source->self + 1);
+    for (size_t i = 0; i < n; i++) {
+        if (ids[i] != self && !members_contain(source->members, source->first_held_only, ids[i])) {
+            source->members[source->n++] = ids[i];
+        }
     }
 }
 
@@ -429,6 +454,7 @@ static void leave_slow_member(struct source *source, enum pace_verdict verdict)
     source->state = SOURCE_MOVING;
     peer_cancel(&source->peer);
     if (verdict == PACE_GIVE_UP) {
+        note_trouble(source);
         source->pace = (struct pace){0};
         return;
     }

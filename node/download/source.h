@@ -61,7 +61,7 @@ struct source {
     void *request; /* Its own. */
     /* Private. */
     const struct source_events *events;
-    uint64_t members[2 * MEMBERS_MAX], begun_at;
+    uint64_t members[2 * MEMBERS_MAX], begun_at, asked_ms;
     size_t n, next;
     /* Positions in members: the end of the holders, the first of those that should only send
      * content that they have, and this node. */

@@ -1,7 +1,8 @@
-/* Asks one member after another (owner_order.h), until one gives an answer that counts for the
- * cluster: GET /internal/v1/remote/answers/{question}, or a direct lookup if the member is this
- * node. A member that cannot be reached, or has trouble of its own, passes the turn to the next.
- * Only this node moves the lookup on, and it asks each member once, so it cannot go in circles. */
+/* Asks one member after another (node/download/owner_order.h), until one gives an answer that
+ * counts for the cluster: GET /internal/v1/remote/answers/{question}, or a direct lookup if the
+ * member is this node. A member that cannot be reached, or has trouble of its own, passes the turn
+ * to the next. Only this node moves the lookup on, and it asks each member once, so it cannot go in
+ * circles. */
 
 #include "node/remotes/fetch_from_owner.h"
 
@@ -15,15 +16,17 @@
 #include "node/core/peers/peers.h"
 #include "node/core/peers/request.h"
 #include "node/core/worker.h"
+#include "node/download/owner_order.h"
+#include "node/download/private.h"
 #include "node/http/error.h"
 #include "node/http/error_reason.h"
 #include "node/remotes/answer.h"
 #include "node/remotes/ask.h"
 #include "node/remotes/lookups.h"
-#include "node/remotes/owner_order.h"
 #include "node/remotes/private.h"
 #include "node/remotes/troubles.h"
 #include "store/catalog/members.h"
+#include "store/catalog/placement.h"
 
 #include <stdlib.h>
 
@@ -79,15 +82,16 @@ static void pass_on(struct owner_fetch *fetch)
 
 static void take_answer(struct owner_fetch *fetch, struct remote_answer *answer_taken)
 {
-    struct owner_order *order = fetch->lookup->remotes->owner_order;
+    struct owner_order *order = fetch->lookup->remotes->downloads->order;
+    const char *repository = fetch->lookup->repository;
     uint64_t member = fetch->fetch_owners[fetch->next - 1];
 
     if (!answer_taken->is_local) {
-        owner_order_note_answer(order, fetch->lookup, member);
+        owner_order_note_answer(order, repository, member);
         fetch_over(fetch, answer_taken);
         return;
     }
-    owner_order_note_trouble(order, fetch->lookup, member, clock_monotonic_ms() - fetch->asked_ms);
+    owner_order_note_trouble(order, repository, member, clock_monotonic_ms() - fetch->asked_ms);
     troubles_add(&fetch->troubles, member, answer_taken);
     pass_on(fetch);
 }
@@ -196,12 +200,19 @@ static void ask_next(struct owner_fetch *fetch)
 
 void fetch_from_owner(struct lookup *lookup)
 {
+    /* A manifest must be fetched by the member that has just answered for its tag, which records
+     * both. */
+    const struct owner_request request = {
+        .repository = lookup->repository,
+        .slot = placement_slot(bytes_of_string(lookup->repository)),
+        .is_unshared = !remote_lookup_is_shared(lookup->kind),
+        .is_no_trial = lookup->kind == REMOTE_ASK_MANIFEST};
     struct owner_fetch *fetch = memory_zero(sizeof *fetch);
 
     fetch->lookup = lookup;
     lookup->fetch = fetch;
     buffer_init(&fetch->bytes, REMOTE_ANSWER_MAX + 4096);
-    fetch->n = owner_order_of(lookup->remotes->owner_order, lookup, fetch->fetch_owners);
+    fetch->n = owner_order_of(lookup->remotes->downloads->order, &request, fetch->fetch_owners);
     fetch->started_ms = clock_monotonic_ms();
     remotes_begin(lookup->remotes);
     ask_next(fetch);

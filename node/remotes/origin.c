@@ -20,6 +20,7 @@
 #include "store/catalog/cached/cached.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/placement.h"
 #include "store/catalog/remotes/remote_settings.h"
 #include "store/catalog/remotes/remotes.h"
 #include "store/catalog/table.h"
@@ -270,7 +271,8 @@ static bool is_fetch_owner(struct worker *home, const struct follower *follower)
 {
     uint64_t owners[MEMBERS_MAX];
 
-    return follower->is_direct || fetch_owners_of_blob(home, &follower->digest, owners) == 1;
+    return follower->is_direct ||
+           fetch_owners(home, placement_slot_of_digest(&follower->digest), owners) == 1;
 }
 
 static bool is_wanted(struct downloads *downloads, const struct follower *follower)

@@ -13,7 +13,6 @@ struct attestations;
 struct downloads;
 struct evictor;
 struct lookups;
-struct owner_order;
 struct records;
 struct uses;
 
@@ -26,7 +25,6 @@ struct remotes {
     uint64_t free_min;
     struct periodic job;
     struct lookups *lookups;           /* node/remotes/lookups.h */
-    struct owner_order *owner_order;   /* node/remotes/owner_order.h */
     struct downloads *downloads;       /* node/download/downloads.h */
     struct records *records;           /* node/remotes/records.h */
     struct evictor *evictor;           /* node/remotes/evictor.h */

@@ -9,7 +9,6 @@
 #include "node/remotes/evictor.h"
 #include "node/remotes/lookups.h"
 #include "node/remotes/origin.h"
-#include "node/remotes/owner_order.h"
 #include "node/remotes/private.h"
 #include "node/remotes/records.h"
 #include "node/remotes/uses.h"
@@ -24,7 +23,6 @@ static void release(struct periodic *job)
     struct remotes *remotes = container_of(job, struct remotes, job);
 
     lookups_close(remotes->lookups);
-    owner_order_close(remotes->owner_order);
     records_close(remotes->records);
     evictor_close(remotes->evictor);
 }
@@ -56,7 +54,6 @@ struct remotes *remotes_open(const struct remotes_options *options)
     remotes->home = options->home;
     remotes->free_min = options->free_min;
     remotes->lookups = lookups_open(remotes);
-    remotes->owner_order = owner_order_open();
     remotes->downloads =
         downloads_open(remotes->home, &remotes_origin, remotes, options->free_min, SIZE_MAX);
     remotes->records = records_open(remotes);

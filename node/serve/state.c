@@ -27,6 +27,7 @@
 #include "raft/consensus.h"
 #include "raft/exclusion.h"
 #include "store/blobs/blob_store.h"
+#include "store/blobs/transit.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/level.h"
 #include "store/catalog/machine/catalog.h"
@@ -232,6 +233,11 @@ static const char *told_address(struct node *node)
     return identity->raft_address;
 }
 
+static uint64_t log_borrowed_space(void *data)
+{
+    return transit_borrowed(((struct node *)data)->blobs);
+}
+
 static enum error open_log(struct node *node, struct reason *why)
 {
     const struct node_identity *identity = &node->files->identity;
@@ -255,6 +261,7 @@ static enum error open_log(struct node *node, struct reason *why)
         .disk_watch = node->disk_watch,
         .is_retired = log_is_retired,
         .advise = log_advise,
+        .borrowed_space = log_borrowed_space,
         .data = node,
     };
     enum error error = consensus_open(&options, &node->consensus, why);

@@ -14,6 +14,7 @@
 #include "store/blobs/left.h"
 #include "store/blobs/private.h"
 #include "store/blobs/staging.h"
+#include "store/blobs/transit.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -219,8 +220,7 @@ void blob_store_space(struct blob_store *store, struct blob_store_space *out)
 
     *out = (struct blob_store_space){0, 0, 0};
     if (fstatvfs(store->root, &info) == 0) {
-        out->free_bytes = (uint64_t)info.f_bavail * info.f_frsize +
-                          atomic_load(&store->transit.borrowed);
+        out->free_bytes = (uint64_t)info.f_bavail * info.f_frsize + transit_borrowed(store);
         out->total_bytes = (uint64_t)info.f_blocks * info.f_frsize;
         out->free_files = info.f_files > 0 ? info.f_favail : UINT64_MAX;
     }

@@ -37,7 +37,9 @@ struct blob_store {
     size_t n_findings;
     struct { /* For store/blobs/transit.c, in bytes. */
         uint64_t reserved, written, borrowed_max;
-        atomic_uint_fast64_t borrowed; /* Counts as free. */
+        /* What counts as free now, what did before the last files ended, and until when that does.
+         */
+        atomic_uint_fast64_t borrowed, borrowed_before, before_until_ms;
     } transit;
 };
 

@@ -1,9 +1,21 @@
 #include "store/blobs/transit.h"
 
 #include "base/assert.h"
+#include "base/clock.h"
 #include "store/blobs/private.h"
 
 #define BORROWED(mark) ((mark) / 4)
+#define REMOVAL_MS     1000u /* A file is removed in the pool, so its space returns a moment later. */
+
+uint64_t transit_borrowed(struct blob_store *store)
+{
+    uint64_t now = atomic_load(&store->transit.borrowed);
+    uint64_t before = atomic_load(&store->transit.borrowed_before);
+
+    return before > now && clock_monotonic_ms() < atomic_load(&store->transit.before_until_ms)
+               ? before
+               : now;
+}
 
 uint64_t transit_budget(struct blob_store *store, uint64_t mark)
 {
@@ -14,6 +26,11 @@ uint64_t transit_budget(struct blob_store *store, uint64_t mark)
     }
     blob_store_space(store, &space);
     return BORROWED(mark) + (space.free_bytes / 2 > mark ? (space.free_bytes - 2 * mark) / 8 : 0);
+}
+
+uint64_t transit_reserved(const struct blob_store *store)
+{
+    return store->transit.reserved;
 }
 
 bool transit_begin(struct blob_store *store, uint64_t mark, uint64_t size, struct transit *out)
@@ -48,6 +65,11 @@ void transit_grow(struct blob_store *store, struct transit *transit, uint64_t by
 
 void transit_end(struct blob_store *store, struct transit *transit)
 {
+    if (transit->size == 0) {
+        return;
+    }
+    atomic_store(&store->transit.borrowed_before, transit_borrowed(store));
+    atomic_store(&store->transit.before_until_ms, clock_monotonic_ms() + REMOVAL_MS);
     store->transit.reserved -= transit->size;
     set_written(store, store->transit.written - transit->written);
     *transit = (struct transit){0};

@@ -10,7 +10,7 @@
  *   eviction, and a cache that has filled its disk still has them.
  * - An eighth of the free space above two marks, for large layers on a disk with much room.
  *
- * All calls must come from one thread. */
+ * Except for transit_borrowed(), all calls must come from one thread. */
 
 /* One file's share. All zeros are none. */
 struct transit {
@@ -20,6 +20,10 @@ struct transit {
 
 /* The budget in bytes. It is 0 if less than the mark is free. */
 uint64_t transit_budget(struct blob_store *store, uint64_t mark);
+/* The bytes of transit files that count as free. */
+uint64_t transit_borrowed(struct blob_store *store);
+/* The sum of all shares. */
+uint64_t transit_reserved(const struct blob_store *store);
 /* Reserves size bytes. False: the rest of the budget is smaller. */
 bool transit_begin(struct blob_store *store, uint64_t mark, uint64_t size,
                    struct transit *out) MUST_USE;

@@ -73,6 +73,8 @@ class Member(Source):
 
     def start(self):
         super().start()
+        caisson.wait_until(lambda: all(member["address"].startswith("127.0.0.2:") for node in NODES
+                                       for member in self.cluster.status(node)["members"]), 30, "all have moved")
         buckets.must(self.cluster, "replication", "update", "--copies", "2")
 
     def make_nodes(self, **options):

@@ -58,8 +58,9 @@ class Links:
             reset(one)
 
     def _is_refused(self, source, relay):
-        refused = self.refused
-        return refused is not None and refused[1] in (None, relay) and process_at(source) == refused[0]
+        """Returns the id of the process if it is."""
+        pid, port = self.refused or (None, None)
+        return pid is not None and port in (None, relay) and process_at(source) == pid and pid
 
     def _accept(self, listener, behind, is_faulty):
         with contextlib.suppress(OSError):
@@ -71,8 +72,8 @@ class Links:
         with contextlib.suppress(OSError), client:
             if is_faulty:
                 self.connections[client] = (source, client.getsockname()[1])
-                if self._is_refused(*self.connections[client]):
-                    self.hits.append(self.refused[0])
+                if pid := self._is_refused(*self.connections[client]):
+                    self.hits.append(pid)
                     reset(client)
                     return
             with socket.create_connection(("127.0.0.1", behind)) as server:

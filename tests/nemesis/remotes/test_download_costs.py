@@ -6,6 +6,7 @@ import socket
 import pytest
 
 import caisson
+import cold_content
 import disks
 import download_sources
 from download_sources import MARK, MIB, NODES, get, request
@@ -64,7 +65,8 @@ def fill_cache(remote):
     layers = [remote.layer(8 * MIB) for _ in range(40)]
     for layer in layers:
         assert get(remote.cluster, 1, layer) is True
-    remote.cluster.wait_copies()
+    for layer in layers:
+        caisson.wait_until(lambda one=layer: len(cold_content.files(remote.cluster, one.digest)) == 2, 60, "two copies")
     for disk in remote.disks.values():
         disk.fill(MARK * 3 // 2 + 2 * MIB)
     return layers

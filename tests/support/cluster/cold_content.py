@@ -21,7 +21,8 @@ def record(cluster, digest, node=1):
 
 def files(cluster, digest):
     algorithm, digits = digest.split(":")
-    return list(cluster.dir.glob(f"node-*/**/blobs/{algorithm}/{digits[:2]}/{digits}"))
+    return [file for node in range(1, cluster.nodes + 1)
+            for file in cluster.data_dir(node).glob(f"**/blobs/{algorithm}/{digits[:2]}/{digits}")]
 
 
 def wait_cold(cluster, *digests):

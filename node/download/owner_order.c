@@ -1,4 +1,4 @@
-#include "node/remotes/owner_order.h"
+#include "node/download/owner_order.h"
 
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -9,9 +9,6 @@
 #include "node/core/peers/peers.h"
 #include "node/core/worker.h"
 #include "node/download/fetch_owner.h"
-#include "node/remotes/ask.h"
-#include "node/remotes/lookups.h"
-#include "node/remotes/private.h"
 #include "store/catalog/members.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/remotes/remotes.h"
@@ -34,12 +31,13 @@ struct slow_member {
 };
 
 struct owner_order {
+    struct worker *home;
     struct list slow_members;
 };
 
-static struct bytes remote_of(const struct lookup *lookup)
+static struct bytes remote_of(const char *repository)
 {
-    return bytes_of(lookup->repository, strcspn(lookup->repository, "/"));
+    return bytes_of(repository, strcspn(repository, "/"));
 }
 
 static void slow_member_free(struct slow_member *slow)
@@ -48,7 +46,7 @@ static void slow_member_free(struct slow_member *slow)
     free(slow);
 }
 
-static struct slow_member *find_slow(struct owner_order *order, const struct lookup *lookup,
+static struct slow_member *find_slow(struct owner_order *order, const char *repository,
                                      uint64_t member)
 {
     LIST_FOR_EACH (item, &order->slow_members) {
@@ -56,25 +54,24 @@ static struct slow_member *find_slow(struct owner_order *order, const struct loo
 
         if (clock_monotonic_ms() - slow->tried_ms >= FORGET_MS) {
             slow_member_free(slow);
-        } else if (slow->member == member && bytes_equal_string(remote_of(lookup), slow->remote)) {
+        } else if (slow->member == member &&
+                   bytes_equal_string(remote_of(repository), slow->remote)) {
             return slow;
         }
     }
     return NULL;
 }
 
-/* A manifest must be fetched by the member that has just answered for its tag, which records both.
- * So it is never the lookup that tries a slow member again. */
-static bool comes_last(struct owner_order *order, const struct lookup *lookup, uint64_t member,
-                       bool is_first)
+static bool comes_last(struct owner_order *order, const struct owner_request *request,
+                       uint64_t member, bool is_first)
 {
-    struct slow_member *slow = find_slow(order, lookup, member);
+    struct slow_member *slow = find_slow(order, request->repository, member);
     uint64_t now = clock_monotonic_ms();
 
     if (slow == NULL) {
         return false;
     }
-    if (!is_first || lookup->kind == REMOTE_ASK_MANIFEST || now - slow->tried_ms < RETRY_MS) {
+    if (!is_first || request->is_no_trial || now - slow->tried_ms < RETRY_MS) {
         return true;
     }
     slow->tried_ms = now;
@@ -82,17 +79,16 @@ static bool comes_last(struct owner_order *order, const struct lookup *lookup, u
 }
 
 /* The fetch owners, and then the rest of this site. */
-static size_t rank(const struct lookup *lookup, uint64_t out[MEMBERS_MAX])
+static size_t rank(struct worker *home, const struct owner_request *request,
+                   uint64_t out[MEMBERS_MAX])
 {
-    struct worker *home = lookup->remotes->home;
-    struct bytes repository = bytes_of_string(lookup->repository);
     uint64_t all[MEMBERS_MAX];
-    size_t n_all = members_for(home, placement_slot(repository), all), n = 1;
+    size_t n_all = members_for(home, request->slot, all), n = 1;
 
-    if (remote_lookup_is_shared(lookup->kind)) {
-        n = fetch_owners_of_repository(home, repository, out);
-    } else {
+    if (request->is_unshared) {
         out[0] = peers_self(home->peers);
+    } else {
+        n = fetch_owners(home, request->slot, out);
     }
     for (size_t i = 0; i < n_all && n < MEMBERS_MAX; i++) {
         if (!members_contain(out, n, all[i]) && !peers_is_far(home->peers, all[i]) &&
@@ -103,14 +99,14 @@ static size_t rank(const struct lookup *lookup, uint64_t out[MEMBERS_MAX])
     return n;
 }
 
-size_t owner_order_of(struct owner_order *order, const struct lookup *lookup,
+size_t owner_order_of(struct owner_order *order, const struct owner_request *request,
                       uint64_t out[MEMBERS_MAX])
 {
     uint64_t ranked[MEMBERS_MAX], last[MEMBERS_MAX];
-    size_t n = rank(lookup, ranked), n_first = 0, n_last = 0;
+    size_t n = rank(order->home, request, ranked), n_first = 0, n_last = 0;
 
     for (size_t i = 0; i < n; i++) {
-        if (comes_last(order, lookup, ranked[i], n_first == 0)) {
+        if (comes_last(order, request, ranked[i], n_first == 0)) {
             last[n_last++] = ranked[i];
         } else {
             out[n_first++] = ranked[i];
@@ -120,38 +116,38 @@ size_t owner_order_of(struct owner_order *order, const struct lookup *lookup,
     return n;
 }
 
-void owner_order_note_trouble(struct owner_order *order, const struct lookup *lookup,
-                              uint64_t member, uint64_t waited_ms)
+void owner_order_note_trouble(struct owner_order *order, const char *repository, uint64_t member,
+                              uint64_t waited_ms)
 {
     struct slow_member *slow;
 
     if (waited_ms < SLOW_MS) {
         return;
     }
-    slow = find_slow(order, lookup, member);
+    slow = find_slow(order, repository, member);
     if (slow == NULL) {
         slow = memory_zero(sizeof *slow);
-        snprintf(slow->remote, sizeof slow->remote, BYTES_FMT, BYTES_ARG(remote_of(lookup)));
+        snprintf(slow->remote, sizeof slow->remote, BYTES_FMT, BYTES_ARG(remote_of(repository)));
         slow->member = member;
         list_append(&order->slow_members, &slow->link);
     }
     slow->tried_ms = clock_monotonic_ms();
 }
 
-void owner_order_note_answer(struct owner_order *order, const struct lookup *lookup,
-                             uint64_t member)
+void owner_order_note_answer(struct owner_order *order, const char *repository, uint64_t member)
 {
-    struct slow_member *slow = find_slow(order, lookup, member);
+    struct slow_member *slow = find_slow(order, repository, member);
 
     if (slow != NULL) {
         slow_member_free(slow);
     }
 }
 
-struct owner_order *owner_order_open(void)
+struct owner_order *owner_order_open(struct worker *home)
 {
     struct owner_order *order = memory_zero(sizeof *order);
 
+    order->home = home;
     list_init(&order->slow_members);
     return order;
 }
