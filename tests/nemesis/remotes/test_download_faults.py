@@ -52,7 +52,7 @@ def pull(request, source):
 
 
 def expect_success(source, pulls):
-    results = [one.result() for one in pulls]
+    results = [one.result(30 * caisson.BUSY) for one in pulls]
     assert all(result is True for result in results), f"{results}\n{source.cluster.logs()}"
 
 
