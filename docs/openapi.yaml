@@ -2916,6 +2916,40 @@ paths:
                         reason: {type: string}
                         is_over: {type: boolean, description: 'A login has succeeded since, or the settings have changed'}
         default: {$ref: '#/components/responses/Errors'}
+  /api/v1/cluster/services:
+    get:
+      summary: Check which nodes can use each webhook, gate service, directory and issuer
+      description: Each node tries now. Webhooks and gate services get a connection but no request, or a HEAD if a proxy is used without TLS. The list is empty in a cluster of one node
+      operationId: checkServices
+      tags: [Cluster]
+      x-caisson-right: admin
+      responses:
+        '200':
+          description: The results
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [services, unchecked]
+                properties:
+                  services:
+                    type: array
+                    items:
+                      type: object
+                      required: [kind, name, nodes]
+                      properties:
+                        kind: {type: string, enum: [webhook, gate, directory, issuer]}
+                        name: {type: string, description: 'For a gate: PIPELINE/STAGE/GATE. Gates with the same URL and secret appear once'}
+                        nodes:
+                          type: array
+                          items:
+                            type: object
+                            required: [name, problem]
+                            properties:
+                              name: {type: string}
+                              problem: {type: string, nullable: true}
+                  unchecked: {type: array, items: {type: string}, description: The nodes that did not report}
+        default: {$ref: '#/components/responses/Errors'}
   /api/v1/access/sources:
     get:
       summary: List the single sign-on providers
@@ -3489,7 +3523,7 @@ paths:
   /api/v1/webhooks/{webhook}/test:
     parameters: [{name: webhook, in: path, required: true, schema: {type: string}, description: The webhook's name}]
     post:
-      summary: Send a webhook.test event from this node, without storing it
+      summary: Send a webhook.test event, without storing it
       operationId: testWebhook
       tags: [Records]
       x-caisson-right: admin

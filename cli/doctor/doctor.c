@@ -25,6 +25,7 @@
 #include "cli/doctor/patterns.h"
 #include "cli/doctor/remotes.h"
 #include "cli/doctor/scans.h"
+#include "cli/doctor/services.h"
 #include "cli/doctor/trusted_roots.h"
 #include "cli/doctor/webhooks.h"
 #include "cli/options.h"
@@ -254,6 +255,7 @@ static void ask_with_quorum(const struct cli_client *client, const json_t *clust
         {"/api/v1/scans?n=0", scans_find},
         {"/api/v1/exceptions", exceptions_find, .is_filtered = true},
         {"/api/v1/webhooks", webhooks_find},
+        {"/api/v1/cluster/services", services_find},
         {"/api/v1/lease-holders", lease_holders_find},
         {"/api/v1/robots", robots_and_keys_find},
         {"/api/v1/access/keys", person_keys_find},

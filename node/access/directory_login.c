@@ -12,6 +12,7 @@
 #include "base/pack.h"
 #include "node/access/access.h"
 #include "node/access/directory/directories.h"
+#include "node/access/directory/request.h"
 #include "node/access/directory/settings.h"
 #include "node/access/directory_admission.h"
 #include "node/access/failed_attempts.h"
@@ -70,6 +71,7 @@ struct login {
     enum error error;
     struct task task;
     struct directory_lookup lookup;
+    struct directory_request request;
     struct control_propose propose;
 };
 
@@ -437,7 +439,8 @@ static void ask_password(struct login *login)
     lookup->kind = LOOKUP_PASSWORD;
     lookup->until_ms = login->until_ms;
     lookup->password = login->check->credentials.password;
-    directory_ask(login->logins->directories, &login->check->worker->mailbox, lookup, password_cb);
+    directory_request_send(&login->request, login->check->worker, login->logins->directories,
+                           lookup, password_cb);
 }
 
 static void judged_cb(struct guess_vote *vote)
@@ -527,7 +530,8 @@ static void ask_next(struct login *login)
         lookup->until_ms = clock_monotonic_ms() +
                            deadline_left_ms(&all) / (login->providers.n - login->provider);
         lookup->typed = login->check->credentials.user;
-        directory_ask(login->logins->directories, &login->check->worker->mailbox, lookup, found_cb);
+        directory_request_send(&login->request, login->check->worker, login->logins->directories,
+                               lookup, found_cb);
     } else if (login->has_outage) {
         give_up(login);
     } else {

@@ -18,6 +18,7 @@
 #include "node/core/control/control.h"
 #include "node/core/peers/outbound.h"
 #include "node/core/peers/outbound_rules.h"
+#include "node/core/peers/peers.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "raft/consensus.h"
@@ -220,6 +221,33 @@ static void heed_alarms(struct bucket *bucket)
         owner_soon(bucket, 0);
     }
     bucket->alarms = alarms;
+}
+
+bool bucket_is_on_duty(struct bucket *bucket, const struct periodic *job, uint64_t signs)
+{
+    const struct member_status *leader;
+    struct consensus_status log;
+
+    if (periodic_leads(job)) {
+        return true;
+    }
+    control_status(bucket->home->control, &log);
+    leader = consensus_find_member(&log, log.leader);
+    if (!log.has_quorum || self_is_stopping(bucket->home->self) || leader == NULL ||
+        log.leader == log.id || (leader->signs & signs) == 0 ||
+        peers_is_far(bucket->home->peers, log.leader)) {
+        return false;
+    }
+    for (size_t i = 0; i < log.n_members; i++) {
+        const struct member_status *other = &log.members[i];
+
+        if (other->member.id < log.id && other->connected &&
+            (other->signs & (signs | BUCKET_SIGN_EXISTS)) == BUCKET_SIGN_EXISTS &&
+            !peers_is_far(bucket->home->peers, other->member.id)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 void setback_note(struct bucket *bucket, struct setback *setback, const char *what,

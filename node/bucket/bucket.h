@@ -117,7 +117,13 @@ void bucket_status(struct bucket *bucket, struct bucket_status *out);
 
 /* --- for the jobs of this folder --- */
 
+struct periodic;
 struct setback;
+
+/* Should this node do the leader's work in the bucket now? The leader does. Another member does too
+ * if the leader and all members before it report one of these signs (enum bucket_sign), so that the
+ * trouble of some nodes does not stop the job. The work must be safe for several nodes at once. */
+bool bucket_is_on_duty(struct bucket *bucket, const struct periodic *job, uint64_t signs);
 
 /* Pauses a job after a failure. what describes the operation for the log, such as "writing to".
  * Reads may still work when a write fails, so the failure only triggers a probe of the bucket. */

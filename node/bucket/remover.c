@@ -203,7 +203,7 @@ void remover_tick(struct remover *remover)
         return;
     }
     remover->n = 0;
-    if (periodic_leads(&remover->job)) {
+    if (bucket_is_on_duty(bucket, &remover->job, BUCKET_SIGN_DOWN | BUCKET_SIGN_NO_DELETE)) {
         choose(remover);
     }
     if (remover->n == 0) {

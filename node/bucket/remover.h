@@ -1,8 +1,8 @@
 #ifndef NODE_BUCKET_REMOVER_H
 #define NODE_BUCKET_REMOVER_H
 
-/* On the leader: deletes the objects whose names the log lists as dead, and no others. A job of
- * node/bucket/bucket.c. */
+/* On the leader, or the member that stands in for it: deletes the objects whose names the log lists
+ * as dead, and no others. A job of node/bucket/bucket.c. */
 
 struct bucket;
 struct remover;

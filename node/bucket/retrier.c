@@ -94,7 +94,9 @@ static bool is_round_due(struct retrier *retrier, uint64_t now_ms)
     uint64_t soon_ms = now_ms + bucket_time_ms(ROUND_MIN_MS);
     uint64_t n;
 
-    n = periodic_leads(&retrier->job) ? count_to_try(retrier->bucket) : 0;
+    n = bucket_is_on_duty(retrier->bucket, &retrier->job, BUCKET_SIGN_DOWN)
+            ? count_to_try(retrier->bucket)
+            : 0;
     if (n > retrier->n_known) {
         retrier->pause_ms = ROUND_MIN_MS;
         if (retrier->n_known == 0 || retrier->round_ms > soon_ms) {

@@ -316,6 +316,11 @@ static void wake_run(struct task *task)
 
 /* --- without being asked ---------------------------------------------------------------------- */
 
+static bool is_on_duty(struct verifier *verifier)
+{
+    return bucket_is_on_duty(verifier->bucket, &verifier->job, BUCKET_SIGN_DOWN);
+}
+
 /* By the calendar, so that restarts and elections do not put it off. */
 static void verify_weekly(struct verifier *verifier, const struct bucket_record *record)
 {
@@ -326,7 +331,7 @@ static void verify_weekly(struct verifier *verifier, const struct bucket_record 
     if (!status.has_quorum) { /* The next leader begins it. */
         return;
     }
-    if (week != verifier->week && periodic_leads(&verifier->job)) {
+    if (week != verifier->week && is_on_duty(verifier)) {
         (void)!bucket_verify_start(verifier->bucket, &(struct verify_order){.place = record}, NULL,
                                    NULL);
     }
@@ -353,7 +358,7 @@ static void recheck(struct verifier *verifier, const struct bucket_record *recor
 
     if (verifier->recheck == NULL && uv_now(&home->loop) >= verifier->recheck_ms &&
         !bytes_equal_string(record->owner, home->self->cluster) && !verifier->is_running &&
-        periodic_leads(&verifier->job)) {
+        is_on_duty(verifier)) {
         periodic_begin(&verifier->job);
         verifier->recheck = survey_start(home, record, &(struct survey_options){0},
                                          &verifier->rechecked, rechecked_cb, verifier);
@@ -387,7 +392,7 @@ static void claim_if_new(struct verifier *verifier, const struct bucket_record *
         verifier->settled = bucket->moves;
         return;
     }
-    if (record->is_read_only || !periodic_leads(&verifier->job)) {
+    if (record->is_read_only || !is_on_duty(verifier)) {
         return;
     }
     verifier->settled = bucket->moves;

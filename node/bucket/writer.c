@@ -43,7 +43,7 @@
 #define RETRY_MS    1000u
 /* How long items wait for a bucket that may not be written. */
 #define PATIENCE_MS 60000u
-/* How often this node looks for what others should write: one may lack credentials or a route. */
+/* How often this node looks for what others should write: one may lack the right to write. */
 #define HELP_EVERY_MS 300000u
 
 enum item_state { ITEM_FREE, ITEM_QUEUED, ITEM_SENDING, ITEM_SENT, ITEM_TOLD };
@@ -124,7 +124,7 @@ static bool can_write(const struct writer *writer, const struct consensus_status
     const struct member_status *told = consensus_find_member(log, member);
 
     return told != NULL && told->connected && !health_is_sick(told->health) &&
-           !peers_avoids(writer->home->peers, member);
+           (told->signs & BUCKET_SIGN_DOWN) == 0 && !peers_avoids(writer->home->peers, member);
 }
 
 /* Two writers of the same content would do no harm, but one would work in vain. */

@@ -18,7 +18,7 @@
 #include "node/core/peers/outbound_rules.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
-#include "node/events/webhook_sign.h"
+#include "node/events/post.h"
 #include "promotion/evaluation/webhook.h"
 #include "promotion/gates/webhook.h"
 #include "promotion/pipelines/policy_load.h"
@@ -29,7 +29,6 @@
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
-#include "store/catalog/members.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
@@ -38,20 +37,19 @@
 
 /* A delivery is the request of one gate of one promotion, with all its attempts:
  *
- *   WAITS, and reads the secret --> POSTS --> PROPOSES the answer --> ENDS
- *     ^                               |
- *     +-------------------------------+  no usable answer: try again, after a delay that doubles
+ *   WAITS --> POSTS --> PROPOSES the answer --> ENDS
+ *     ^         |
+ *     +---------+  no usable answer: try again, after a delay that doubles
  *
  * After the last attempt it proposes WEBHOOK_FAILED, and a later evaluation of the promotion asks
- * again. A request ends early if this node is no longer the leader, if it lacks its callback, or
- * when webhooks close; only a proposal always runs to its end. Each delivery owns its texts, body
- * and timer; delivery_closed_cb() frees them. */
+ * again. A request ends early if this node is no longer the leader, or
+ * when webhooks close; only a proposal always runs to its end. Each delivery owns its texts,
+ * document and timer; delivery_closed_cb() frees them. */
 
 #define DELIVERIES_MAX 256 /* Later evaluations find the others again. */
 #define POSTING_MAX    8
 #define TURN_MS        100
 #define BACKOFF_MAX    60000u
-#define BODY_MAX       ((size_t)1024 * 1024)
 
 enum delivery_state { DELIVERY_WAITS, DELIVERY_POSTS, DELIVERY_PROPOSES, DELIVERY_ENDS };
 
@@ -62,20 +60,17 @@ struct delivery {
     char id[WEBHOOK_ID_SIZE + 1], promotion[PROMOTION_ID_SIZE + 1], gate[PIPELINE_NAME_MAX + 1];
     struct digest plan_hash;
     struct webhook_settings settings; /* The delivery owns url and secret. */
-    json_t *document;                 /* The body, whose callback gets its token from the secret. */
-    char *callback; /* The URL without the token; NULL: there is none, or this node was removed. */
-    struct buffer body;
-    struct file_read secret_read;
+    json_t *document;                 /* The body. */
     unsigned tries;
     uv_timer_t timer;
-    struct outbound_request request;
+    struct post post;
     struct control_propose propose;
 };
 
 struct webhooks {
     struct worker *worker;
-    const struct config *config;
     struct outbound *outbound;
+    struct errand_turn turn; /* Where the last attempt of any delivery left off. */
     struct list deliveries;
     unsigned n_deliveries, n_posting;
     bool is_closing;
@@ -91,8 +86,7 @@ struct webhooks *webhooks_open(struct worker *worker)
     struct outbound_rules rules;
 
     webhooks->worker = worker;
-    webhooks->config = worker->self->config;
-    outbound_rules_webhooks(webhooks->config, worker->catalog, &rules);
+    outbound_rules_webhooks(worker->self->config, worker->catalog, &rules);
     webhooks->outbound = outbound_open(&worker->loop, &rules);
     list_init(&webhooks->deliveries);
     return webhooks;
@@ -113,9 +107,7 @@ static void delivery_closed_cb(uv_handle_t *handle)
 
     list_remove(&delivery->link);
     webhooks->n_deliveries--;
-    buffer_release(&delivery->body);
     json_decref(delivery->document);
-    free(delivery->callback);
     free((char *)(uintptr_t)delivery->settings.url);
     free((char *)(uintptr_t)delivery->settings.secret);
     free(delivery);
@@ -129,9 +121,8 @@ static void delivery_end(struct delivery *delivery)
     PRE(delivery->state != DELIVERY_ENDS);
     if (delivery->state == DELIVERY_POSTS) {
         delivery->webhooks->n_posting--;
-        outbound_cancel(&delivery->request);
+        post_cancel(&delivery->post);
     }
-    file_read_cancel(&delivery->secret_read);
     delivery->state = DELIVERY_ENDS;
     uv_close((uv_handle_t *)&delivery->timer, delivery_closed_cb);
 }
@@ -225,28 +216,23 @@ static bool read_decision(const json_t *body, enum webhook_answer_state *state,
     return true;
 }
 
-static void answered_cb(struct outbound_request *request, enum error error,
-                        const struct reason *why)
+static void posted_cb(struct post *post, const struct post_outcome *outcome)
 {
-    struct delivery *delivery = request->data;
+    struct delivery *delivery = container_of(post, struct delivery, post);
     enum webhook_answer_state state = WEBHOOK_ASKED;
     struct bytes reason = BYTES_LITERAL("");
-    struct reason refusal, ignored;
+    struct reason ignored;
     json_t *body = NULL;
 
     PRE(delivery->state == DELIVERY_POSTS && delivery->webhooks->n_posting > 0);
     delivery->webhooks->n_posting--;
+    delivery->webhooks->turn = post->turn;
     delivery->state = DELIVERY_WAITS;
-    if (error != OK) {
-        delivery_retry(delivery, why->text);
+    if (outcome->result != POST_DELIVERED || !outcome->is_complete) {
+        delivery_retry(delivery, outcome->why.text);
         return;
     }
-    if (request->status / 100 != 2) {
-        outbound_status_explain(request, why, &refusal);
-        delivery_retry(delivery, refusal.text);
-        return;
-    }
-    if (json_parse(buffer_view(&request->answer), OUTBOUND_ANSWER_MAX, &body, &ignored) != OK) {
+    if (json_parse(outcome->body, OUTBOUND_ANSWER_MAX, &body, &ignored) != OK) {
         body = NULL;
     }
     if (read_decision(body, &state, &reason) || delivery->settings.is_callback) {
@@ -267,101 +253,40 @@ static bool is_leader(const struct webhooks *webhooks)
     return status.role == ROLE_LEADER;
 }
 
-/* The same bytes at each attempt, unless the secret has changed. */
-static void write_body(struct delivery *delivery, const struct webhook_secret *secret)
-{
-    char token[WEBHOOK_TOKEN_SIZE + 1];
-
-    if (delivery->callback != NULL) {
-        webhook_token(secret, delivery->id, token);
-        json_object_set_new(json_object_get(delivery->document, "data"), "callback",
-                            json_sprintf("%s?token=%s", delivery->callback, token));
-    }
-    buffer_clear(&delivery->body);
-    json_write(&delivery->body, delivery->document);
-}
-
-static void post(struct delivery *delivery, const struct webhook_secret *secret)
-{
-    char lines[3][WEBHOOK_HEADER_MAX];
-    const char *const headers[] = {
-        "Content-Type: application/json", lines[0], lines[1], lines[2], "Expect:", NULL};
-    uint64_t now_s = agreed_time_ms(delivery->webhooks->worker) / 1000;
-
-    write_body(delivery, secret);
-    webhook_headers(secret, delivery->id, now_s, buffer_view(&delivery->body), lines);
-    delivery->state = DELIVERY_POSTS;
-    delivery->webhooks->n_posting++;
-    outbound_post(delivery->webhooks->outbound, &delivery->request, delivery->settings.url, headers,
-                  buffer_view(&delivery->body), delivery->settings.timeout_ms, answered_cb);
-}
-
-/* Returns false if the delivery has ended, or waits for its turn. */
-static bool may_post(struct delivery *delivery)
-{
-    PRE(delivery->state == DELIVERY_WAITS);
-    /* A request that lacks its callback could not be answered. */
-    if (!is_leader(delivery->webhooks) ||
-        (delivery->settings.is_callback && delivery->callback == NULL)) {
-        delivery_end(delivery);
-        return false;
-    }
-    if (delivery->webhooks->n_posting >= POSTING_MAX) {
-        uv_timer_start(&delivery->timer, try_cb, TURN_MS, 0);
-        return false;
-    }
-    return true;
-}
-
-static void secret_cb(struct file_read *read, struct file_copy *copy)
-{
-    struct delivery *delivery = container_of(read, struct delivery, secret_read);
-    struct webhook_secret secret;
-    struct reason why;
-
-    if (!may_post(delivery)) {
-        return;
-    }
-    if (webhook_secret_parse(copy, delivery->settings.secret, &secret, &why) == OK) {
-        post(delivery, &secret);
-    } else {
-        delivery_retry(delivery, why.text);
-    }
-    webhook_secret_release(&secret);
-}
-
 static void try_cb(uv_timer_t *timer)
 {
     struct delivery *delivery = timer->data;
     struct reason why;
+    char callback[128 + PIPELINE_NAME_MAX];
 
-    if (may_post(delivery) &&
-        webhook_file_read(timer->loop, &delivery->secret_read,
-                          delivery->webhooks->config->webhook_secrets, delivery->settings.secret,
-                          WEBHOOK_SECRET_MAX, secret_cb, &why) != OK) {
-        delivery_retry(delivery, why.text);
+    PRE(delivery->state == DELIVERY_WAITS);
+    if (!is_leader(delivery->webhooks)) {
+        delivery_end(delivery);
+        return;
     }
+    if (delivery->webhooks->n_posting >= POSTING_MAX) {
+        uv_timer_start(&delivery->timer, try_cb, TURN_MS, 0);
+        return;
+    }
+    snprintf(callback, sizeof callback, "/api/v1/promotions/%s/gates/%s", delivery->promotion,
+             delivery->gate);
+    if (post_start_gate(&delivery->post, &delivery->settings, delivery->id, delivery->document,
+                        delivery->settings.is_callback ? callback : NULL, &why) != OK) {
+        delivery_retry(delivery, why.text);
+        return;
+    }
+    delivery->state = DELIVERY_POSTS;
+    delivery->webhooks->n_posting++;
 }
 
 /* {"type", "timestamp", "data": {"gate", "promotion", "callback"}}: the same at every leader. */
 static void prepare_body(struct delivery *delivery, struct catalog_txn *txn,
                          const struct promotion *promotion)
 {
-    const struct self *here = delivery->webhooks->worker->self;
-    struct member_record self;
-    char url[512];
-
-    if (delivery->settings.is_callback && catalog_member(txn, here->id, &self) == OK) {
-        snprintf(url, sizeof url, "%s://" BYTES_FMT "/api/v1/promotions/%s/gates/%s",
-                 here->is_tls ? "https" : "http", BYTES_ARG(self.client_address),
-                 delivery->promotion, delivery->gate);
-        delivery->callback = memory_string(url);
-    }
     delivery->document = json_pack("{s:s, s:o, s:{s:s, s:o}}", "type", "promotion.gate",
                                    "timestamp", stamp_json(txn, promotion->created_ms), "data",
                                    "gate", delivery->gate, "promotion",
                                    view_promotion(txn, promotion, NULL));
-    buffer_init(&delivery->body, BODY_MAX);
 }
 
 struct considering {
@@ -394,7 +319,10 @@ static bool visit_gate(void *data, const struct gate *gate, const struct webhook
     }
     delivery = memory_zero(sizeof *delivery);
     delivery->webhooks = webhooks;
-    delivery->request.data = delivery;
+    delivery->post = (struct post){.worker = webhooks->worker,
+                                   .outbound = webhooks->outbound,
+                                   .cb = posted_cb,
+                                   .turn = webhooks->turn};
     memcpy(delivery->id, id, sizeof id);
     snprintf(delivery->promotion, sizeof delivery->promotion, "%.*s", BYTES_ARG(promotion->id));
     snprintf(delivery->gate, sizeof delivery->gate, "%s", gate->id);

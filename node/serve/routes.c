@@ -17,8 +17,10 @@
 #include "node/api/bucket/bucket.h"
 #include "node/api/certificates/certificates.h"
 #include "node/api/cluster/cluster.h"
+#include "node/api/cluster/errands.h"
 #include "node/api/cluster/job_view.h"
 #include "node/api/cluster/lost_changes.h"
+#include "node/api/cluster/outside.h"
 #include "node/api/cluster/reach.h"
 #include "node/api/cluster/sites.h"
 #include "node/api/cluster/take_over.h"
@@ -89,6 +91,7 @@
     routes_token, \
     routes_issuers, \
     routes_failures, \
+    routes_outside, \
     routes_trust, \
     routes_job_keys, \
     routes_remotes, \
@@ -150,6 +153,8 @@ const struct route *const routes_of_peers[] = {routes_internal,
                                                routes_uploads_of_peers,
                                                routes_health_of_peers,
                                                routes_failures_of_peers,
+                                               routes_errands_of_peers,
+                                               routes_outside_of_peers,
                                                routes_gc_release_of_peers,
                                                routes_jobs_of_peers,
                                                routes_refusals_of_peers,

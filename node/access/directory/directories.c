@@ -10,6 +10,7 @@
 #include "node/access/directory/library.h"
 #include "node/access/directory/session.h"
 #include "node/access/directory/settings.h"
+#include "node/core/peers/errand.h"
 #include "node/core/peers/outbound.h"
 
 #include <stdatomic.h>
@@ -40,6 +41,7 @@ struct health {
     uint64_t failed_ms[DIRECTORY_SERVERS_MAX];
     uint64_t silent_ms; /* The time when all had failed; 0: one answers. */
     struct reason why;
+    struct errand_turn turn;
     uint64_t n[LOOKUP_STEP_KINDS], ns[LOOKUP_STEP_KINDS];
 };
 
@@ -181,6 +183,32 @@ static void note_times(struct directories *directories, const struct session *se
     for (size_t i = 0; i < lookup->n_steps; i++) {
         health->n[lookup->steps[i].step]++;
         health->ns[lookup->steps[i].step] += lookup->steps[i].ns;
+    }
+    uv_mutex_unlock(&directories->lock);
+}
+
+struct errand_turn directories_turn(struct directories *directories, const char *provider)
+{
+    struct errand_turn turn = {0};
+
+    uv_mutex_lock(&directories->lock);
+    for (size_t i = 0; i < PROVIDERS_MAX; i++) {
+        if (strcmp(directories->health[i].provider, provider) == 0) {
+            turn = directories->health[i].turn;
+        }
+    }
+    uv_mutex_unlock(&directories->lock);
+    return turn;
+}
+
+void directories_set_turn(struct directories *directories, const char *provider,
+                          const struct errand_turn *turn)
+{
+    uv_mutex_lock(&directories->lock);
+    for (size_t i = 0; i < PROVIDERS_MAX; i++) {
+        if (strcmp(directories->health[i].provider, provider) == 0) {
+            directories->health[i].turn = *turn;
+        }
     }
     uv_mutex_unlock(&directories->lock);
 }
@@ -339,6 +367,7 @@ void directory_ask(struct directories *directories, struct mailbox *mailbox,
     lookup->n_steps = 0;
     lookup->names_ms = 0;
     lookup->is_unclear = false;
+    lookup->cannot_connect = false;
     lookup->why.text[0] = '\0';
     if (lookup->kind != LOOKUP_PASSWORD) {
         lookup->hidden.text[0] = '\0';

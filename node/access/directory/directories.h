@@ -19,6 +19,7 @@
 
 struct catalog;
 struct directories; /* One per node. */
+struct errand_turn;
 struct outbound_rules;
 struct survey;
 
@@ -79,8 +80,9 @@ struct directory_lookup {
      * has the reason, worded for the client. */
     enum error error;
     struct reason why;
-    bool is_unclear; /* A password was sent but not answered: the directory may have counted the
-                      * attempt. */
+    bool is_unclear;     /* A password was sent but not answered: the directory may have counted the
+                          * attempt. */
+    bool cannot_connect; /* The last server that was tried got no request from this node. */
     bool is_account_refused; /* ERROR_UNAUTHORIZED is for the account, not for the password. */
     struct step_record steps[LOOKUP_STEPS];
     size_t n_steps;
@@ -105,6 +107,11 @@ void directories_close(struct directories *directories);
 /* cb runs on the loop of the mailbox, never inside this call. */
 void directory_ask(struct directories *directories, struct mailbox *mailbox,
                    struct directory_lookup *lookup, lookup_cb cb);
+
+/* Which member asks this directory first (node/access/directory/request.h). Any thread. */
+struct errand_turn directories_turn(struct directories *directories, const char *provider);
+void directories_set_turn(struct directories *directories, const char *provider,
+                          const struct errand_turn *turn);
 
 /* Visit the numbers and times of steps by provider, since the node started. */
 typedef void (*step_visit)(void *data, const char *provider, enum lookup_step step, uint64_t n,

@@ -255,6 +255,7 @@ static enum error open_reader(struct session *session, const struct ldap_server 
         return error;
     }
     error = ldap_link_open(at, session->settings.ca, rules, deadline, &session->reader, why);
+    lookup->cannot_connect = error != OK;
     if (error == OK) {
         error = bind_reader(session, &is_refused, why);
     }
@@ -448,6 +449,7 @@ static enum error ask_password(struct session *session, size_t server,
                                       rules, deadline, &link, &lookup->why);
 
     PRE(lookup->person.dn[0] != '\0' && lookup->password.size > 0);
+    lookup->cannot_connect = error != OK;
     if (error == OK) {
         *is_sent = true;
         error = ldap_link_bind(link, lookup->person.dn, lookup->password, &answer, &lookup->why);

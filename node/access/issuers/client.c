@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/base64.h"
+#include "base/clock.h"
 #include "base/controls.h"
 #include "base/escape.h"
 #include "base/json.h"
@@ -17,6 +18,7 @@
 
 #define ANSWER_MAX (4 * JWT_MAX) /* Each of the tokens in an answer may have all groups. */
 #define FORM_MAX   (2 * JWT_MAX)
+#define PASS_ON_MS 20000u /* After this, no further member is asked: a person may be waiting. */
 #define ACCEPT     "Accept: application/json"
 
 /* --- life ------------------------------------------------------------------------------------- */
@@ -94,16 +96,16 @@ static void forget_answer(struct issuer_client *client)
 static void send_request(struct issuer_client *client, const char *url, const char *authorization,
                          const struct bytes *form, outbound_cb cb)
 {
-    static const char *const wanted[] = {"WWW-Authenticate", NULL};
-
-    client->request.data = client;
-    outbound_send(
-        client->worker->outbound, &client->request,
+    client->request.http.data = client;
+    client->request.errand = (struct errand){.worker = client->worker,
+                                             .until_ms = clock_monotonic_ms() + PASS_ON_MS,
+                                             .turn = client->turn};
+    issuer_request_send(
+        &client->request,
         &(struct outbound_message){.url = url,
                                    .headers = (const char *const[]){ACCEPT, authorization, NULL},
                                    .body = form,
                                    .ca = client->issuer.ca,
-                                   .wanted = wanted,
                                    .answer_max = ANSWER_MAX,
                                    .timeout_ms = ISSUER_ASK_MS},
         cb);
@@ -121,10 +123,10 @@ static enum error fail_silent(struct issuer_client *client, const char *text)
 static enum error read_answer(struct issuer_client *client, enum error error,
                               const struct reason *why)
 {
-    const struct outbound_request *request = &client->request;
-    char challenge[OUTBOUND_HEADER_MAX];
+    const struct outbound_request *request = &client->request.http;
     struct reason words, text;
 
+    client->turn = client->request.errand.turn;
     if (error != OK) {
         return fail_silent(client, why->text);
     }
@@ -138,10 +140,7 @@ static enum error read_answer(struct issuer_client *client, enum error error,
     if (client->status == 200 && client->body != NULL && client->code.size == 0) {
         return OK;
     }
-    if (!outbound_header(request, "WWW-Authenticate", challenge, sizeof challenge)) {
-        challenge[0] = '\0';
-    }
-    refusal_words(client->body, challenge,
+    refusal_words(client->body, client->request.challenge,
                   (const char *const[]){client->secret, client->grant, NULL}, &words);
     (void)fail(&text, ERROR_DENIED, "its %.*s endpoint responded with status %u (%s)",
                (int)(strlen(client->endpoint) - strlen("_endpoint")), client->endpoint,
@@ -179,6 +178,7 @@ static void discovered_cb(struct outbound_request *request, enum error error,
     struct issuer_client *client = request->data;
     struct reason wrong = {""};
 
+    client->turn = client->request.errand.turn;
     if (error != OK) {
         client->cb(client, fail_silent(client, why->text));
         return;

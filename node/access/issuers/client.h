@@ -5,8 +5,8 @@
 #include "base/error.h"
 #include "node/access/issuers/discovery.h"
 #include "node/access/issuers/issuer.h"
+#include "node/access/issuers/request.h"
 #include "node/core/failure_kind.h"
-#include "node/core/peers/outbound.h"
 #include "store/catalog/access/providers.h"
 
 #include <jansson.h>
@@ -46,6 +46,8 @@ struct issuer_client {
     bool is_refused;        /* The error is about our id or secret. */
     struct reason why;
     enum client_auth auth; /* How the secret was sent. */
+    struct errand_turn
+        turn; /* Which member asks first. The owner may keep it for another client. */
     /* Private. */
     struct worker *worker;
     char *secret, *grant;
@@ -55,7 +57,7 @@ struct issuer_client {
     struct reason first_why;
     char url[DISCOVERY_URL_MAX];
     struct buffer sent;
-    struct outbound_request request;
+    struct issuer_request request;
     issuer_client_cb cb;
 };
 

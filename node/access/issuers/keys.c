@@ -11,6 +11,7 @@
 #include "node/access/issuers/discovery.h"
 #include "node/access/issuers/issuer.h"
 #include "node/access/issuers/jwk.h"
+#include "node/access/issuers/request.h"
 #include "node/core/control/control.h"
 #include "node/core/peers/outbound.h"
 #include "node/core/worker.h"
@@ -42,6 +43,7 @@ struct slot {
     bool is_running;
     struct list waits;
     struct reason problem;
+    struct errand_turn turn; /* Only the running fetch uses it. */
 };
 
 struct issuers {
@@ -59,7 +61,7 @@ struct fetch {
     uint64_t revision;
     struct issuer issuer;
     char url[DISCOVERY_URL_MAX];
-    struct outbound_request request;
+    struct issuer_request request;
     struct control_propose propose;
 };
 
@@ -147,6 +149,7 @@ static void fetch_end(struct fetch *fetch, const struct reason *problem)
     uv_mutex_lock(&issuers->lock);
     CHECK(slot->is_running);
     slot->is_running = false;
+    slot->turn = fetch->request.errand.turn;
     slot->problem = problem != NULL ? *problem : (struct reason){""};
     slot->good_ms = problem != NULL ? slot->good_ms : clock_monotonic_ms();
     LIST_FOR_EACH (item, &slot->waits) {
@@ -222,10 +225,10 @@ static bool is_answer(struct fetch *fetch, enum error error, const struct reason
 {
     char text[80];
 
-    if (error == OK && fetch->request.status == 200) {
+    if (error == OK && fetch->request.http.status == 200) {
         return true;
     }
-    snprintf(text, sizeof text, "it responded with status %u", fetch->request.status);
+    snprintf(text, sizeof text, "it responded with status %u", fetch->request.http.status);
     fetch_fail(fetch, error != OK ? why->text : text);
     return false;
 }
@@ -254,8 +257,10 @@ static void fetch_get(struct fetch *fetch, size_t most, outbound_cb cb)
                                              .answer_max = most,
                                              .timeout_ms = KEYS_TIMEOUT_MS};
 
-    fetch->request.data = fetch;
-    outbound_send(fetch->worker->outbound, &fetch->request, &message, cb);
+    fetch->request.http.data = fetch;
+    /* A login may be waiting. If the time runs out, the next fetch begins with the next member. */
+    fetch->request.errand.until_ms = clock_monotonic_ms() + KEYS_TIMEOUT_MS;
+    issuer_request_send(&fetch->request, &message, cb);
 }
 
 static void discovered_cb(struct outbound_request *request, enum error error,
@@ -289,6 +294,7 @@ static void fetch_start(struct worker *worker, struct slot *slot, struct issuer 
     fetch->slot = slot;
     fetch->revision = revision;
     fetch->issuer = *issuer;
+    fetch->request.errand = (struct errand){.worker = worker, .turn = slot->turn};
     snprintf(fetch->name, sizeof fetch->name, "%s", slot->name);
     discovery_url(issuer->url, fetch->url);
     fetch_get(fetch, DISCOVERY_MAX, discovered_cb);

@@ -82,8 +82,9 @@ struct pass {
     struct worker *worker;
     char issuer[PROVIDER_NAME_MAX + 1];
     struct turn turn;
-    unsigned n_failures; /* In a row. */
-    bool has_trouble;    /* It has reported a FAILURE_SILENT. */
+    unsigned n_failures;      /* In a row. */
+    bool has_trouble;         /* It has reported a FAILURE_SILENT. */
+    struct errand_turn asker; /* The member that asks first. */
     enum round round;
     struct tally tally;
     json_t *refused_first; /* tally.refused of the first round, once the second has begun. */
@@ -398,6 +399,7 @@ static void discovered_cb(struct issuer_client *client, enum error error)
 {
     struct pass *pass = client->data;
 
+    pass->asker = client->turn;
     if (error != OK) {
         pass->n_failures = FAILURES_MOST; /* It would be the same for everybody. */
         go_without(pass, false);
@@ -417,6 +419,7 @@ static void ask(struct pass *pass, const struct issuer *issuer)
     if (issuer_client_open(&turn->client, pass->worker, bytes_of_string(pass->issuer),
                            turn->refresh.is_device, &why) == OK &&
         json_equal(turn->client.issuer.settings, issuer->settings)) {
+        turn->client.turn = pass->asker;
         issuer_client_discover(&turn->client, discovered_cb);
     } else {
         pass_end(pass, false);

@@ -18,6 +18,7 @@
 #include "base/memory.h"
 #include "node/access/access.h"
 #include "node/access/directory/directories.h"
+#include "node/access/directory/request.h"
 #include "node/access/directory/settings.h"
 #include "node/access/issuers/issuer.h"
 #include "node/access/issuers/refresh.h"
@@ -69,6 +70,7 @@ struct recheck {
     struct reason hidden; /* What cannot be read. */
     struct known_person people[RECHECK_PEOPLE];
     struct directory_lookup lookup;
+    struct directory_request request;
     struct periodic_proposal propose;
 };
 
@@ -227,7 +229,9 @@ static void answered_cb(struct directory_lookup *lookup)
     if (!periodic_end(&recheck->job)) {
         return;
     }
-    if (lookup->error == ERROR_CANCELED || lookup->error == ERROR_BUSY) { /* It was not asked. */
+    /* It was not asked, or not by all members. */
+    if (lookup->error == ERROR_CANCELED || lookup->error == ERROR_BUSY ||
+        (lookup->error != OK && recheck->worker->self->is_stopping)) {
         pass_end(recheck, false);
         return;
     }
@@ -300,7 +304,8 @@ static void ask(struct recheck *recheck)
     lookup->until_ms = clock_monotonic_ms() + ASK_MS;
     snprintf(lookup->provider, sizeof lookup->provider, "%s", recheck->plan->provider);
     periodic_begin(&recheck->job);
-    directory_ask(recheck->directories, &recheck->worker->mailbox, lookup, answered_cb);
+    directory_request_send(&recheck->request, recheck->worker, recheck->directories, lookup,
+                           answered_cb);
 }
 
 /* --- due providers ---------------------------------------------------------------------------- */
@@ -455,6 +460,9 @@ struct recheck *recheck_open(struct worker *worker, struct directories *director
 
 void recheck_close(struct recheck *recheck, void (*closed_cb)(void *data), void *data)
 {
+    if (directory_request_cancel(&recheck->request)) {
+        (void)periodic_end(&recheck->job);
+    }
     periodic_close(&recheck->job, closed_cb, data);
 }
 

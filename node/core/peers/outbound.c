@@ -495,6 +495,11 @@ void outbound_send(struct outbound *outbound, struct outbound_request *request,
     /* A kept connection was checked for an earlier request, by the same rules. */
     curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, (long)!message->keeps_connection);
     curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, (long)!message->keeps_connection);
+    if (message->only_connects) {
+        bool needs_request = request->way.has_proxy && !has_tls(message->url);
+
+        curl_easy_setopt(easy, needs_request ? CURLOPT_NOBODY : CURLOPT_CONNECT_ONLY, 1L);
+    }
     dial_set_headers(&request->way.dial, request->headers);
     if (message->body != NULL) {
         curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)message->body->size);

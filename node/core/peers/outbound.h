@@ -132,6 +132,9 @@ struct outbound_message {
     uint64_t timeout_ms;
     /* Share a connection with other such messages, for a minute at most. */
     bool keeps_connection;
+    /* Send no request, so that the status is 0. Without TLS, a proxy connects to the server only
+     * for a request, so it gets a HEAD. */
+    bool only_connects;
 };
 
 void outbound_send(struct outbound *outbound, struct outbound_request *request,

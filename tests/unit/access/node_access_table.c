@@ -40,6 +40,7 @@ static const struct expected {
     {POST | DELETE, "/api/v1/session", ACCESS_PUBLIC},
     /* Issuers and rules for jobs; a job's token is its login. */
     {GET, "/api/v1/access/failures", ACCESS_ADMIN},
+    {GET, "/api/v1/cluster/services", ACCESS_ADMIN},
     {GET, "/api/v1/issuers", ACCESS_ADMIN},
     {PUT | DELETE, "/api/v1/issuers/{issuer}", ACCESS_ADMIN},
     {POST, "/api/v1/issuers/{issuer}/test", ACCESS_ADMIN},
@@ -282,6 +283,10 @@ static const struct expected {
     {POST, "/internal/v1/logins/{news}", ACCESS_PEER},
     {POST, "/internal/v1/guesses/{guess}", ACCESS_PEER},
     {GET, "/internal/v1/failures", ACCESS_PEER},
+    {GET, "/internal/v1/services", ACCESS_PEER},
+    {POST, "/internal/v1/errands/webhook", ACCESS_PEER},
+    {POST, "/internal/v1/errands/issuer", ACCESS_PEER},
+    {POST, "/internal/v1/errands/directory", ACCESS_PEER},
     {GET, "/internal/v1/awaited", ACCESS_PEER},
     {GET, "/internal/v1/jobs", ACCESS_PEER},
     {GET, "/internal/v1/remotes", ACCESS_PEER},

@@ -13,6 +13,7 @@
 #include "node/access/login_counts.h"
 #include "node/access/logins.h"
 #include "node/access/provider_failures.h"
+#include "node/core/peers/body.h"
 #include "node/core/peers/outbound.h"
 #include "node/core/peers/peers.h"
 #include "node/core/peers/request.h"
@@ -93,6 +94,22 @@ size_t peers_of_site(struct peers *peers, uint64_t ids[PEERS_MAX])
     return 3;
 }
 
+size_t peers_members(struct peers *peers, uint64_t ids[PEERS_MAX])
+{
+    return peers_of_site(peers, ids);
+}
+
+size_t peers_to_wait_for(struct peers *peers, uint64_t ids[PEERS_MAX])
+{
+    return peers_of_site(peers, ids);
+}
+
+struct peer_name peers_name(const struct peers *peers, uint64_t member)
+{
+    (void)peers, (void)member;
+    return (struct peer_name){"node-1"};
+}
+
 bool peers_is_down(const struct peers *peers, uint64_t member)
 {
     return member != peers->self;
@@ -104,7 +121,7 @@ bool peers_is_closing(const struct peers *peers)
     return false;
 }
 
-/* The linker needs the next four, although no request is ever sent. */
+/* The linker needs the next six, although no request is ever sent. */
 void peer_request_init(struct peer_request *request, uint64_t member, const char *method,
                        const char *target, const struct peer_events *events)
 {
@@ -115,6 +132,16 @@ void peer_request_init(struct peer_request *request, uint64_t member, const char
 void peer_request_start(struct peers *peers, struct peer_request *request)
 {
     (void)peers, (void)request;
+}
+
+void peer_request_body(struct peer_request *request, struct bytes body)
+{
+    (void)request, (void)body;
+}
+
+void peer_cancel(struct peer_request *request)
+{
+    (void)request;
 }
 
 unsigned peer_status(const struct peer_request *request)
