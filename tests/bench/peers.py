@@ -32,24 +32,26 @@ ZOT_HASH = "$5$rounds=1000$caissonbench$MR9Uy3QR.IkK7qR19xOXCXjcp1zvw1CDGmiOviA.
 
 
 def get_zot():
-    """Builds it into build/tools, through Go's module proxy; its path. Minutes, and 3 GB of Go's caches."""
-    path = go_tool.TOOLS / "zot"
+    """Builds zot and its benchmark zb into build/tools, through Go's module proxy, and returns their paths. That takes
+    minutes, and 3 GB of Go's caches."""
+    paths = [go_tool.TOOLS / name for name in ("zot", "zb")]
     go = shutil.which("go")
     if go is None:
         raise rivals.Missing("Go, which builds zot, is not installed")
-    if path.exists() and go_tool.is_there(go, path, *ZOT):
-        return path
+    if all(go_tool.is_there(go, path, *ZOT) for path in paths):
+        return paths
     go_tool.TOOLS.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(prefix="caisson-zot.") as at:
         # `go install` refuses it, as it does modules that replace others.
         (pathlib.Path(at) / "go.mod").write_text("module peers\n\ngo 1.25\n")
         for words in (["get", "@".join(ZOT)],
-                      ["build", "-trimpath", "-ldflags", "-s -w", "-o", str(path), f"{ZOT[0]}/cmd/zot"]):
+                      ["build", "-trimpath", "-ldflags", "-s -w", "-o", f"{go_tool.TOOLS}/",
+                       *(f"{ZOT[0]}/cmd/{path.name}" for path in paths)]):
             done = subprocess.run([go, *words], cwd=at, env={**os.environ, **ZOT_GO}, capture_output=True,
                                   text=True, timeout=go_tool.TIMEOUT, check=False)
             if done.returncode != 0:
                 raise rivals.Missing(f"go {' '.join(words)} failed: {done.stderr.strip()[-500:]}")
-    return path
+    return paths
 
 
 def _zot(network, syncs, tls):

@@ -28,6 +28,7 @@ import rollout
 import sick_disks
 import sink
 import stages
+import zb
 
 SECONDS, TURNS = 0.5, 5  # Unless given.
 OURS = "Caisson"  # The contender that --profile watches.
@@ -299,6 +300,6 @@ def ask_many_tags(options, answer, enter):
 # In the order of the page, so that an interrupted run has measured what matters most.
 ALL = {"headlines": headlines.ask_headlines, "release": release.ask_release, "rollout": rollout.ask_rollout,
        "links": links.ask_links, "failover": ask_failover, "company": company.ask_company,
-       "crane": ask_crane, "tls": ask_tls, "get": ask_get, "etcd": ask_etcd, "memory": ask_memory,
+       "crane": ask_crane, "tls": ask_tls, "zb": zb.ask_zb, "get": ask_get, "etcd": ask_etcd, "memory": ask_memory,
        "many-nodes": ask_many_nodes, "many-tags": ask_many_tags, "stages": stages.ask_stages}
-PROFILED = ("release", "links", "crane", "tls", "get", "etcd")
+PROFILED = ("release", "links", "crane", "tls", "zb", "get", "etcd")

@@ -18,9 +18,9 @@ DETAILS = ["aim", "CPU ratio", "limits"]  # Printed with each row, but written o
 TARGETS = ["question", "benchmark", "compared with", *DETAILS]
 OLDER = "tables from earlier runs"
 NOT_MEASURED = "not measured"
+ZB_ROW = "the 12 tests of zot's benchmark `zb`"
 HEADLINES = "headlines"  # The README repeats this question's table, and then these rows of other tables.
-README_ROWS = ("the next write after the leader is killed", "the next write after the leader is paused",
-               "memory after 900 blobs of 60 kB")
+README_ROWS = (ZB_ROW, "the next write after the leader is paused", "memory after 900 blobs of 60 kB")
 RATE = "a second"
 ALL_CORES = "all cores busy"  # This limit rises when the nodes need less CPU time, so it lowers no aim.
 SHARE_OF_LIMIT = 0.9  # Replaces an aim that lies above a limit.
@@ -80,17 +80,18 @@ class Answer:
         self.rows.append({"cells": cells, **more})
         self.watch(cells)
 
-    def compared(self, work, found, ours, theirs, aim=None, count=None, limits=()):
-        """found: beside.by_turns()'s; ours, theirs and limits are names in it. count: the requests of a round."""
+    def compared(self, work, found, ours, theirs, aim=None, count=None, limits=(), more=None):
+        """found: beside.by_turns()'s; ours, theirs and limits are names in it. count: the requests of a round. more:
+        {column: text}, with the same columns in each row of the table."""
         def ratios(name, what="seconds"):
             return beside.ratios(getattr(found[name], what), getattr(found[theirs], what))
         speeds, (their_values, unit) = ratios(ours), shown(found[theirs], count)
         limits = {name: statistics.median(ratios(name)) for name in limits}
-        self._add(COMPARED + DETAILS, [
+        self._add([*COMPARED, *DETAILS, *(more or {})], [
             work, figure(*shown(found[ours], count)), theirs, figure([statistics.median(their_values)], unit),
             ratio_text(speeds), ratio_verdict(aim, speeds, limits) if aim else "",
             f"{statistics.median(ratios(ours, 'cpu')):.2f}" if any(found[theirs].cpu) else "",
-            ", ".join(f"{name} {ratio:.2f}" for name, ratio in limits.items())],
+            ", ".join(f"{name} {ratio:.2f}" for name, ratio in limits.items()), *(more or {}).values()],
             rounds={name: vars(found[name]) for name in (ours, theirs, *limits)})
 
     def memory(self, work, ours, peer, theirs, most):
@@ -98,9 +99,10 @@ class Answer:
                                        ratio_text(beside.ratios(ours, theirs)),
                                        verdict(f"under {most} MiB", max(ours) < most), "", ""])
 
-    def alone(self, work, ours, aim="", peer="", theirs="", ratio=""):
+    def alone(self, work, ours, aim="", peer="", theirs="", ratio="", more=None):
         """A row whose cells are all given as texts."""
-        self._add(COMPARED + DETAILS, [work, ours, peer, theirs, ratio, aim, "", ""])
+        self._add([*COMPARED, *DETAILS, *(more or {})],
+                  [work, ours, peer, theirs, ratio, aim, "", "", *(more or {}).values()])
 
     def grown(self, work, found, count=None):
         """found: beside.by_turns()'s, from the smallest to the largest."""

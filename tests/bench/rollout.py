@@ -6,7 +6,10 @@ import concurrent.futures
 import contextlib
 import http.client
 import json
+import os
 import pathlib
+import shutil
+import socket
 import ssl
 import statistics
 import subprocess
@@ -16,6 +19,7 @@ import time
 import balancer
 import beside
 import caisson
+import disks
 import distribution
 import docker_push
 import go_tool
@@ -25,10 +29,14 @@ import peers
 import proxy_recipes
 import report
 import rivals
+import upstream
 
 MACHINES, LAYERS = 1000, (2_000_000, 1_000_000, 100_000)
 REPOSITORY = "bench/app"
 MEMORY_MIB, CPU_RATIO = 256, 1.5  # The aims.
+MIB = 1 << 20
+# A full cache keeps 1.5 marks free. A layer above a quarter of the mark then has to wait for an eviction.
+DISK_MIB, MARK_MIB, OLD_LAYER_MIB, NEW_LAYER_MIB = 160, 16, 1, 6
 
 
 class Rollout:
@@ -61,12 +69,14 @@ class Rollout:
         self.call(server, "PUT", f"/v2/{REPOSITORY}/manifests/1", self.manifest)
 
     @contextlib.contextmanager
-    def nodes(self, count, upstream=None):
-        """Yields the cluster and its peers.Server. It has the image, or else the remote `hub`."""
-        extra = f"{peers.USUAL_LOG}\nremote_networks: [127.0.0.1]\n"
-        with contextlib.closing(harness.Nodes(count, extra=extra)) as cluster:
-            if upstream:
-                caisson.expect(cluster.call(1, "/api/v1/remotes/hub", "PUT", {"upstream": upstream}), 200)
+    def nodes(self, count, hub=None, settings=peers.USUAL_LOG, places=None, last_settings=""):
+        """Yields the cluster and its peers.Server. It has the image, or else a remote `hub` for that upstream.
+        last_settings: further settings of the last node."""
+        extra = f"{settings}\nremote_networks: [127.0.0.1]\n"
+        with contextlib.closing(harness.Nodes(count, extra=extra, places=places)) as cluster:
+            if hub:
+                caisson.expect(cluster.call(1, "/api/v1/remotes/hub", "PUT", {"upstream": hub.url}), 200)
+            cluster.write_config(count, extra + last_settings)
             for node in cluster.all():
                 cluster.kill(node)
             for node in cluster.all():
@@ -77,7 +87,7 @@ class Rollout:
             server.settled = lambda: caisson.wait_until(lambda: all(
                 self.call(server, "GET", "/readyz?safe=true", address=address) for address in addresses), 60, "ready")
             server.settle()
-            if not upstream:
+            if not hub:
                 self.push(server)
             yield cluster, server
 
@@ -152,6 +162,47 @@ def cpu_ratio(rollout, cluster, server):
     return cpu_at(server.addresses[has.index(False)]) / cpu_at(server.addresses[has.index(True)])
 
 
+def fill_cache(rollout, server, hub, places):
+    """Caches old images until the cache has evicted some, and is about to do so again."""
+    def marks_free():
+        return min(shutil.disk_usage(place).free for place in places.values()) / MIB / MARK_MIB
+
+    def fill_to(marks):
+        for _ in range(2 * DISK_MIB // OLD_LAYER_MIB):
+            if marks_free() < marks:
+                return
+            name, layer = f"old/{os.urandom(6).hex()}", os.urandom(OLD_LAYER_MIB * MIB)
+            hub.push(name, "1", [layer])
+            for path in ("manifests/1", f"blobs/{caisson.digest_of(layer)}"):
+                rollout.call(server, "GET", f"/v2/hub/{name}/{path}")
+        raise AssertionError("the cache does not fill its disks")
+    fill_to(1.45)
+    caisson.wait_until(lambda: marks_free() >= 1.5, 60, "the cache evicts images")
+    fill_to(1.6)
+
+
+def pull_from_caches(rollout, hub):
+    repository = f"hub/{REPOSITORY}"
+    hub.push(REPOSITORY, "1", [data for data, _ in rollout.blobs[1:]])
+    with rollout.nodes(3, hub) as (_, server):
+        rollout.pull("from a cold cache", server, repository=repository)
+    with socket.socket() as proxy:
+        proxy.bind(("127.0.0.1", 0))  # It never listens.
+        with rollout.nodes(3, hub, last_settings=f"outbound_proxy: http://127.0.0.1:{proxy.getsockname()[1]}\n") \
+                as (_, server):
+            rollout.pull("with one node that cannot reach the upstream", server, repository=repository)
+    if why := disks.lacks():
+        raise rivals.Missing(why)
+    with contextlib.ExitStack() as stack:
+        places = {node: stack.enter_context(disks.Disk(DISK_MIB)).path for node in (1, 2, 3)}
+        _, server = stack.enter_context(
+            rollout.nodes(3, hub, f"log_segment_size: 4MiB\nfree_space_mark: {MARK_MIB}MiB", places))
+        fill_cache(rollout, server, hub, places)
+        hub.push(REPOSITORY, "1", [os.urandom(NEW_LAYER_MIB * MIB)])
+        hub.mood.rate = MIB  # So that the machines ask for the layer while it is still arriving.
+        rollout.pull("from a cache that has filled its disks", server, repository=repository)
+
+
 def ask_rollout(options, answer, enter):
     rollout = Rollout(options, pathlib.Path(enter(tempfile.TemporaryDirectory(prefix="caisson-bench."))))
     with rollout.nodes(3) as (cluster, server):
@@ -161,11 +212,7 @@ def ask_rollout(options, answer, enter):
         ratio = statistics.median(cpu_ratio(rollout, cluster, server) for _ in range(3))
     answer.alone("CPU for pulls at a node without the layer", f"{ratio:.2f} times",
                  report.verdict(f"{CPU_RATIO} times", ratio <= CPU_RATIO), "a node with it")
-    with peers.nodes(count=1) as hub:
-        beside.push_all(hub, rollout.blobs)
-        distribution.Pusher(hub.address[1]).manifest("1", rollout.manifest)
-        with rollout.nodes(3, f"http://{hosts_of(hub)[0]}") as (_, server):
-            rollout.pull("from a cold cache", server, repository=f"hub/{REPOSITORY}")
+    pull_from_caches(rollout, enter(upstream.Upstream()))
     failures = rollout.failures[server.name]
     answer.alone("failed pulls in all rollouts", str(failures.total()), report.verdict(0, not failures))
     for text, count in failures.most_common(5):
