@@ -33,6 +33,7 @@ import upstream
 
 MACHINES, LAYERS = 1000, (2_000_000, 1_000_000, 100_000)
 REPOSITORY = "bench/app"
+IMAGES = 10  # So many that each node is the one that should fetch some of them for the others.
 MEMORY_MIB, CPU_RATIO = 256, 1.5  # The aims.
 MIB = 1 << 20
 # A full cache keeps 1.5 marks free. A layer above a quarter of the mark then has to wait for an eviction.
@@ -182,6 +183,7 @@ def fill_cache(rollout, server, hub, places):
 
 
 def pull_from_caches(rollout, hub):
+    """Returns how often the upstream sent the new layer to the full cache."""
     repository = f"hub/{REPOSITORY}"
     hub.push(REPOSITORY, "1", [data for data, _ in rollout.blobs[1:]])
     with rollout.nodes(3, hub) as (_, server):
@@ -190,7 +192,10 @@ def pull_from_caches(rollout, hub):
         proxy.bind(("127.0.0.1", 0))  # It never listens.
         with rollout.nodes(3, hub, last_settings=f"outbound_proxy: http://127.0.0.1:{proxy.getsockname()[1]}\n") \
                 as (_, server):
-            rollout.pull("with one node that cannot reach the upstream", server, repository=repository)
+            for number in range(IMAGES):
+                hub.push(f"{REPOSITORY}{number}", "1", [os.urandom(size) for size in LAYERS])
+                rollout.pull("with one node that cannot reach the upstream", server, MACHINES // IMAGES,
+                             repository=f"{repository}{number}")
     if why := disks.lacks():
         raise rivals.Missing(why)
     with contextlib.ExitStack() as stack:
@@ -200,7 +205,9 @@ def pull_from_caches(rollout, hub):
         fill_cache(rollout, server, hub, places)
         hub.push(REPOSITORY, "1", [os.urandom(NEW_LAYER_MIB * MIB)])
         hub.mood.rate = MIB  # So that the machines ask for the layer while it is still arriving.
+        hub.forget()
         rollout.pull("from a cache that has filled its disks", server, repository=repository)
+    return hub.sent() / (NEW_LAYER_MIB * MIB)
 
 
 def ask_rollout(options, answer, enter):
@@ -212,7 +219,8 @@ def ask_rollout(options, answer, enter):
         ratio = statistics.median(cpu_ratio(rollout, cluster, server) for _ in range(3))
     answer.alone("CPU for pulls at a node without the layer", f"{ratio:.2f} times",
                  report.verdict(f"{CPU_RATIO} times", ratio <= CPU_RATIO), "a node with it")
-    pull_from_caches(rollout, enter(upstream.Upstream()))
+    downloads = pull_from_caches(rollout, enter(upstream.Upstream()))
+    answer.alone("downloads of a new layer into a full cache", f"{downloads:.1f}", report.verdict(1, downloads < 1.05))
     failures = rollout.failures[server.name]
     answer.alone("failed pulls in all rollouts", str(failures.total()), report.verdict(0, not failures))
     for text, count in failures.most_common(5):

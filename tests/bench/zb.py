@@ -48,6 +48,11 @@ def turns_of(options, servers, measure, failures):
             for test, by_server in seconds.items()}
 
 
+def range_text(ratios):
+    """Unlike a spread of rounds, this range includes the best and the worst value."""
+    return "{} ({} to {})".format(*(report.ratio_text([pick(ratios)]) for pick in (statistics.median, min, max)))
+
+
 def ask_zb(options, answer, enter):
     program = shutil.which("zb") or shutil.which(go_tool.TOOLS / "zb")
     if program is None:
@@ -70,5 +75,5 @@ def ask_zb(options, answer, enter):
     assert medians[one.name], f"no test matches {options.only}"
     failed = failures[one.name] + failures[three.name]
     answer.alone(report.ZB_ROW, f"{failed} failed requests", report.verdict(0, failed == 0), peer.name,
-                 f"{failures[peer.name]} failed", report.ratio_text(medians[three.name]),
-                 more={ONE_NODE: report.ratio_text(medians[one.name])})
+                 f"{failures[peer.name]} failed", range_text(medians[three.name]),
+                 more={ONE_NODE: range_text(medians[one.name])})
