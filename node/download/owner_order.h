@@ -17,7 +17,7 @@ struct worker;
 
 struct owner_request {
     const char *repository; /* Its first path component names the remote. */
-    unsigned slot;          /* Of the repository or the blob (store/catalog/placement.h). */
+    unsigned slot;          /* The slot of the repository or blob (store/catalog/placement.h). */
     bool is_unshared;       /* This node comes first. */
     bool is_no_trial;       /* It must not be the request that tries a slow member again. */
 };

@@ -27,7 +27,7 @@ struct room_wish {
     struct digest digest;
     uint64_t size;
     uint64_t coming; /* The bytes that running downloads still need. */
-    unsigned copies; /* Of each cached blob, at least 1. */
+    unsigned copies; /* The copies of each cached blob, at least 1. */
 };
 
 /* Evicts images for the layer soon. Repeat the call while it waits. False: that would take most of
