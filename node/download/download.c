@@ -62,14 +62,6 @@
 #define STALLED_MS    2000u
 /* So many of its followers' repositories are tried, before a download fails for all of them. */
 #define REPOSITORIES_MAX 4u
-/* For this time after a download has begun, ranges wait for it. Those of a small layer are thus
- * verified, and the rate of a large one is known. */
-#define PATIENCE_MS 3000u
-/* Lazy pulls read small ranges, which get an excerpt. A larger one only does if it is this far
- * away. Once excerpts have cost this part of the blob, all ranges wait. */
-#define EXCERPT_SMALL_SIZE (1024u * 1024)
-#define EXCERPT_FAR_S      20u
-#define EXCERPT_PART       8u
 
 static void download_next(struct download *download);
 
@@ -675,23 +667,6 @@ bool download_is_stalled(const struct download *download)
     }
     return growing_file_poll(download->growing, &readable, NULL) == OK &&
            readable > growing_file_consumed(download->growing);
-}
-
-uint64_t download_patience_ms(const struct download *download)
-{
-    return download->is_passing ? 0 : download->begun_ms + PATIENCE_MS;
-}
-
-bool download_needs_excerpt(const struct download *download, const struct follower *follower)
-{
-    uint64_t now = clock_monotonic_ms();
-    uint64_t soon = download->received + transfer_rate_of(&download->rate, now) * EXCERPT_FAR_S;
-
-    if (now < download_patience_ms(download) ||
-        download->excerpt_bytes >= download->size / EXCERPT_PART) {
-        return false;
-    }
-    return follower->end - follower->offset <= EXCERPT_SMALL_SIZE || follower->offset > soon;
 }
 
 enum error download_check_relied_on(const struct download *download, struct reason *why)

@@ -46,6 +46,8 @@ struct download {
     uint64_t moved_ms;      /* When the client of a passing download last got or read bytes. */
     struct transit transit; /* Its share, if it has a transit file. */
     uint64_t excerpt_bytes; /* The size of all excerpts that were made beside it. */
+    struct transfer_rate rate;
+    uint64_t received, begun_ms; /* begun_ms: when it last began to run. */
     /* For the origin. */
     bool is_from_upstream; /* This node asked the origin for some of it. */
     uint64_t as_of_ms;     /* copy_time_begin() from before it was stored. */
@@ -61,8 +63,7 @@ struct download {
     bool is_sourcing, is_writing, is_recording, is_paused;
     enum error disk_error, source_error;
     unsigned n_repositories; /* Those that have failed since it began to run. */
-    struct transfer_rate rate;
-    uint64_t received, begun_ms, record_ms, stored_ms, stirred_ms;
+    uint64_t record_ms, stored_ms, stirred_ms;
 };
 
 /* Returns a resting download for this follower, who must join it next. Takes the room. */
@@ -93,10 +94,6 @@ bool download_is_first_hand(const struct download *download);
 bool download_is_worth_its_end(const struct download *download);
 /* True if it passes through memory, and its client has not read the waiting bytes for a while. */
 bool download_is_stalled(const struct download *download);
-/* See patience_ms in struct follower. */
-uint64_t download_patience_ms(const struct download *download);
-/* True if the follower's range would wait so long that it is worth a request of its own. */
-bool download_needs_excerpt(const struct download *download, const struct follower *follower);
 /* May another member rely on it? ERROR_IO: this node has failed at the origin. */
 enum error download_check_relied_on(const struct download *download, struct reason *why) MUST_USE;
 

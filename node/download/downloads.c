@@ -22,6 +22,7 @@
 #include "node/download/origin.h"
 #include "node/download/owner_order.h"
 #include "node/download/private.h"
+#include "node/download/ranges.h"
 #include "node/download/room.h"
 #include "node/download/wrong.h"
 
@@ -121,7 +122,7 @@ static void connect_to(struct follower *follower, struct download *download)
     follower->download = download;
     follower->growing = download->growing;
     follower->is_passing = download->is_passing;
-    follower->patience_ms = download_patience_ms(download);
+    follower->patience_ms = ranges_patience_ms(download);
     growing_file_hold(download->growing);
     atomic_fetch_add(&follower->downloads->n_followers, 1);
     answer(follower);
@@ -164,7 +165,7 @@ static enum error check(const struct follower *follower, const struct download *
         return fail(why, ERROR_BLOB_UNKNOWN, "this node does not have the blob");
     }
     if (follower->need == FOLLOW_EXCERPT) {
-        return download != NULL && download_needs_excerpt(download, follower)
+        return download != NULL && range_needs_excerpt(download, follower)
                    ? OK
                    : fail(why, ERROR_BUSY, "the range must wait for the download");
     }

@@ -70,7 +70,7 @@ static void note_trouble(const struct source *source)
                              clock_monotonic_ms() - source->asked_ms);
 }
 
-void source_skip(struct source *source, size_t size)
+void source_count(struct source *source, size_t size)
 {
     if (!source->is_paused) {
         pace_count(&source->pace, clock_monotonic_ms(), size);
@@ -82,7 +82,7 @@ void source_take(struct source *source, struct bytes piece)
     PRE(source->state == SOURCE_AT_MEMBER || source->state == SOURCE_AT_ORIGIN);
     PRE(piece.size <= source->end - source->offset);
     if (piece.size > 0) {
-        source_skip(source, piece.size);
+        source_count(source, piece.size);
         source->offset += piece.size;
         source->events->piece(source, piece);
     }

@@ -99,8 +99,8 @@ void source_cancel(struct source *source);
 
 /* For the origin: the next bytes, no more than are missing. */
 void source_take(struct source *source, struct bytes piece);
-/* For the origin: it has received this many bytes that were not missing. */
-void source_skip(struct source *source, size_t size);
+/* For the origin: it has received bytes that were not missing. They count for the pace. */
+void source_count(struct source *source, size_t size);
 /* For the origin: true if some bytes of the blob are not to be fetched. */
 bool source_is_partial(const struct source *source);
 /* For the origin: its request has ended, as in done(). ERROR_IO: another node may succeed. */

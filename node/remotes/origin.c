@@ -121,7 +121,7 @@ static void upstream_piece(struct upstream_request *request, struct bytes piece)
     size_t old = own->skip < piece.size ? (size_t)own->skip : piece.size;
 
     own->skip -= old;
-    source_skip(source, old);
+    source_count(source, old);
     piece = bytes_slice(piece, old, piece.size - old);
     source_take(source, bytes_slice(piece, 0, piece.size < left ? piece.size : (size_t)left));
     if (piece.size > left) {
