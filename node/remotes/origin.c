@@ -89,7 +89,9 @@ static void upstream_done(struct upstream_request *request, enum error error,
                      source->repository);
         why = &other;
     } else if (error == ERROR_NOT_FOUND) {
-        error = ERROR_BLOB_UNKNOWN;
+        /* Another node's login may see a repository that is hidden from this one. */
+        error = request->answer.is_final && !request->answer.is_hidden ? ERROR_BLOB_UNKNOWN
+                                                                       : ERROR_IO;
     } else if (error != OK) {
         error = request->answer.is_final ? ERROR_UNAVAILABLE : ERROR_IO;
     }

@@ -1,4 +1,4 @@
-"""The three sources from which a node gets a layer that it lacks, each behind faulty links, and a client that resumes."""
+"""The three sources from which a node gets a layer that it lacks, each behind faulty links, and a client."""
 import base64
 import contextlib
 import dataclasses
@@ -120,7 +120,7 @@ class Remote(Source):
         super().start()
         self.hub = self.enter_context(Upstream())
         port = self.links.add(int(self.hub.url.rsplit(":", 1)[1]))
-        caisson.expect(self.cluster.call(1, "/api/v1/remotes/hub", "PUT", {"upstream": f"http://127.0.0.1:{port}"}), 200)
+        buckets.must(self.cluster, "remote", "create", "hub", "--upstream", f"http://127.0.0.1:{port}")
 
     def layer(self, size, repository="app", data=None):
         seed = next(seeds)

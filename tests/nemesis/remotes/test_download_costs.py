@@ -87,7 +87,8 @@ def test_distant_ranges_cost_only_a_part_of_the_layer(remote):
     layer, step = remote.layer(64 * MIB), 2 * MIB
     remote.hub.mood.rate = MIB // 2
     with concurrent.futures.ThreadPoolExecutor(16) as pool:
-        pulls = [pool.submit(get, remote.cluster, i % 3 + 1, layer, i * step, (i + 1) * step - 1) for i in range(16, 32)]
+        pulls = [pool.submit(get, remote.cluster, i % 3 + 1, layer, i * step, (i + 1) * step - 1)
+                 for i in range(16, 32)]
         caisson.wait_until(lambda: sum(one.done() for one in pulls) >= 3, 30, "some ranges arrive on their own")
         remote.hub.mood.rate = 0
         assert all(one.result() is True for one in pulls)

@@ -79,7 +79,8 @@ def test_a_source_that_lies_completes_no_answer(source, pull):
         refusal = one.result()
         if refusal is None:  # Its clients had only been cut so far.
             refusal = get(source.cluster, layer.askers[0], layer, 1)
-        assert refusal not in (None, True) and re.search("wrong content|is lost|no longer has", refusal.error()[1]), refusal
+        assert refusal not in (None, True)
+        assert re.search("wrong content|is lost|no longer has", refusal.error()[1]), refusal
 
 
 @pytest.mark.parametrize("position", [0, -1])
