@@ -378,7 +378,7 @@ static int run_put(const struct cli_args *args)
     "                            remote_credentials directory\n"                                   \
     "  --fresh DURATION          how long a cached tag is used before it is checked\n"             \
     "                            again; default: 1m\n"                                             \
-    "  --rate SIZE               the download limit in bytes per second, such as 50MB\n"           \
+    "  --rate SIZE               each node's limit in bytes per second, such as 50MB\n"            \
     "  --copies N                the number of copies of each image; default: 2\n"                 \
     "  --direct yes|no           with \"no\", images can be promoted but not pulled\n"             \
     "  --offline yes|no          with \"yes\", never contact the upstream registry\n"              \

@@ -148,7 +148,7 @@ static void ask_next(struct holder_read *read)
     read->asked_at = read->received;
     read->is_refused = false;
     read->verdict = PACE_GO_ON;
-    pace_interrupt(&read->pace);
+    pace_reconnect(&read->pace);
     peer_request_init(&read->request, read->order[read->next++], "GET", target, &events);
     if (is_partial(read)) {
         snprintf(text, sizeof text, "bytes=%" PRIu64 "-%" PRIu64,
@@ -174,7 +174,7 @@ void holder_read_start(struct holder_read *read)
 void holder_read_pause(struct holder_read *read, bool is_paused)
 {
     read->is_paused = is_paused;
-    pace_interrupt(&read->pace);
+    pace_interrupt(&read->pace, clock_monotonic_ms());
     (is_paused ? peer_pause : peer_resume)(&read->request);
 }
 

@@ -1,7 +1,5 @@
 #include "node/content/pace.h"
 
-#include <stdbool.h>
-
 #define FREE_CHANGES 2u /* Enough to try each of three holders. */
 #define USELESS_MAX  3u
 #define SOON_S       10u /* A transfer that ends within this time is left alone. */
@@ -12,11 +10,23 @@ void pace_count(struct pace *pace, uint64_t now_ms, uint64_t bytes)
         pace->since_ms = now_ms;
     }
     pace->bytes += bytes;
+    pace->heard_ms = now_ms;
 }
 
-void pace_interrupt(struct pace *pace)
+void pace_interrupt(struct pace *pace, uint64_t now_ms)
 {
     pace->bytes = 0;
+    pace->heard_ms = pace->heard_ms != 0 ? now_ms : 0;
+}
+
+void pace_reconnect(struct pace *pace)
+{
+    pace->bytes = pace->heard_ms = 0;
+}
+
+bool pace_is_congested(size_t n, uint64_t rate)
+{
+    return rate >= 4 * PACE_USELESS && rate < (uint64_t)n * 4 * PACE_SAME_SOURCE;
 }
 
 static bool is_too_slow(const struct pace *pace, uint64_t rate, uint64_t wanted)
@@ -29,12 +39,13 @@ static bool is_too_slow(const struct pace *pace, uint64_t rate, uint64_t wanted)
 
 enum pace_verdict pace_judge(struct pace *pace, uint64_t now_ms, uint64_t left, uint64_t wanted)
 {
-    uint64_t rate;
+    uint64_t rate = 0;
 
-    if (pace->bytes == 0 || now_ms - pace->since_ms < PACE_WINDOW_MS) {
+    if (pace->bytes > 0 && now_ms - pace->since_ms >= PACE_WINDOW_MS) {
+        rate = pace->bytes * 1000 / (now_ms - pace->since_ms);
+    } else if (pace->heard_ms == 0 || now_ms - pace->heard_ms < PACE_SILENT_MS) {
         return PACE_GO_ON;
     }
-    rate = pace->bytes * 1000 / (now_ms - pace->since_ms);
     pace->bytes = 0;
     pace->n_useless = rate < PACE_USELESS ? pace->n_useless + 1 : 0;
     if (left <= rate * SOON_S || !is_too_slow(pace, rate, wanted)) {
@@ -42,5 +53,6 @@ enum pace_verdict pace_judge(struct pace *pace, uint64_t now_ms, uint64_t left, 
     }
     pace->rate = rate;
     pace->n_changes++;
+    pace_reconnect(pace);
     return pace->n_useless >= USELESS_MAX ? PACE_GIVE_UP : PACE_CHANGE;
 }

@@ -2,13 +2,16 @@
 #define NODE_CONTENT_PACE_H
 
 #include <inttypes.h>
+#include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 /* Decides whether an incoming transfer crawls, so that its rest should come over a new connection
  * or from another source. A link may simply be slow. So after two changes, the rate counts as
- * normal until it falls to a quarter. Complete silence is left to timeouts. Pure. */
+ * normal until it falls to a quarter. The wait for a first byte is left to timeouts. Pure. */
 
 #define PACE_WINDOW_MS 5000u
+#define PACE_SILENT_MS 10000u
 /* In bytes per second: the rate below which another source is tried, the one below which a new
  * connection to the same source is, and the one that is useless. */
 #define PACE_OTHER_SOURCE (1024u * 1024)
@@ -28,12 +31,18 @@ struct pace {
     uint64_t rate; /* After a verdict other than PACE_GO_ON: what caused it, in bytes per second. */
     /* Private. */
     uint64_t since_ms, bytes; /* The open window, which begins with its first byte. */
+    uint64_t heard_ms; /* When the silence of this connection began; 0: nothing has arrived. */
     unsigned n_changes, n_useless;
 };
 
 void pace_count(struct pace *pace, uint64_t now_ms, uint64_t bytes);
-/* The receiver pauses or resumes the transfer, so the last seconds say nothing about the source. */
-void pace_interrupt(struct pace *pace);
+/* The time until now says nothing about the source, because the receiver has slowed it down. */
+void pace_interrupt(struct pace *pace, uint64_t now_ms);
+/* Call when the transfer gets a new connection. */
+void pace_reconnect(struct pace *pace);
+/* Returns true if n other transfers, with this rate together, show that the link is the limit. A
+ * new connection would then only add to the congestion. */
+bool pace_is_congested(size_t n, uint64_t rate);
 /* Call this at any time. left: the missing bytes. wanted: PACE_OTHER_SOURCE or PACE_SAME_SOURCE. */
 enum pace_verdict pace_judge(struct pace *pace, uint64_t now_ms, uint64_t left, uint64_t wanted);
 

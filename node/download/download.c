@@ -385,6 +385,7 @@ static void source_done(struct source *source, enum error error, const struct re
 static void add_demand(struct source_demand *demand, const struct follower *follower)
 {
     demand->is_direct |= follower->is_direct;
+    demand->must_be_stored |= follower->need == FOLLOW_STORED;
     demand->is_own |= !follower->is_direct;
     if (demand->client.id[0] == '\0') {
         demand->client = follower->client;
@@ -399,6 +400,7 @@ static void begin(struct download *download)
                                .size = download->size,
                                .offset = upload_size(download->upload),
                                .end = download->end,
+                               .is_elsewhere = download->is_elsewhere,
                                .is_unshared = download->is_passing &&
                                               download->downloads->origin->is_tried_by_each};
     struct source_demand demand = {0};
@@ -513,7 +515,8 @@ struct download *download_make(struct downloads *downloads, const struct followe
     download->digest = follower->digest;
     download->size = download->end = follower->size;
     download->transit = room->transit;
-    download->is_passing = room->kind == ROOM_MEMORY;
+    download->is_elsewhere = room->kind == ROOM_ELSEWHERE;
+    download->is_passing = room->kind == ROOM_MEMORY || download->is_elsewhere;
     download->is_excerpt = follower->need == FOLLOW_EXCERPT;
     if (download->is_passing) {
         download->first = follower->offset;
@@ -534,7 +537,9 @@ static void run(struct download *download)
 {
     if (download->growing == NULL) {
         download->growing = growing_file_create(download->end);
-        growing_file_consume(download->growing, download->first);
+        /* Nobody reads what is stored elsewhere. */
+        growing_file_consume(download->growing,
+                             download->is_elsewhere ? download->end : download->first);
     }
     download->begun_ms = download->moved_ms = clock_monotonic_ms();
     download->n_repositories = 0;
@@ -601,13 +606,13 @@ void download_abandon(struct download *download)
     download_end(download);
 }
 
-void download_tick(struct download *download)
+void download_tick(struct download *download, bool is_congested)
 {
     uint64_t now = clock_monotonic_ms();
 
     if (download->is_sourcing) {
         transfer_rate_add(&download->rate, now, download->received);
-        source_tick(&download->source);
+        source_tick(&download->source, is_congested);
     }
     if (download->growing != NULL && now - download->stirred_ms >= STIR_MS) {
         download->stirred_ms = now;

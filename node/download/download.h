@@ -42,6 +42,7 @@ struct download {
     uint64_t idle_ms; /* Since when it has had no followers. */
     bool is_passing;  /* Through memory to one client. */
     bool is_excerpt;
+    bool is_elsewhere;      /* See ROOM_ELSEWHERE. */
     uint64_t first, end;    /* Its part of the blob. Only a passing download may lack bytes. */
     uint64_t moved_ms;      /* When the client of a passing download last got or read bytes. */
     struct transit transit; /* Its share, if it has a transit file. */
@@ -81,8 +82,8 @@ void download_rest(struct download *download);
 void download_end(struct download *download);
 /* End a stalled download, and free its memory at once. Its client is disconnected. */
 void download_abandon(struct download *download);
-/* Call every DOWNLOADS_TICK_MS. */
-void download_tick(struct download *download);
+/* Call every DOWNLOADS_TICK_MS. is_congested: see node/content/pace.h. */
+void download_tick(struct download *download, bool is_congested);
 /* No operation is running: it may be freed. */
 bool download_is_idle(const struct download *download);
 void download_free(struct download *download);

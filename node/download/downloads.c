@@ -15,6 +15,7 @@
 #include "base/log.h"
 #include "base/mailbox.h"
 #include "base/memory.h"
+#include "node/content/pace.h"
 #include "node/core/control/periodic.h"
 #include "node/core/worker.h"
 #include "node/download/download.h"
@@ -172,8 +173,9 @@ static enum error check(const struct follower *follower, const struct download *
     if (download == NULL) {
         return OK;
     }
-    if (follower->need == FOLLOW_COPY && download->transit.size > 0) {
-        return room_check(follower->downloads, follower->size, why);
+    if (download->transit.size > 0 && room_is_required(follower) &&
+        room_check(follower->downloads, follower->size, why) != OK) {
+        return ERROR_FULL;
     }
     return follower->is_direct ? download_check_relied_on(download, why) : OK;
 }
@@ -309,6 +311,30 @@ static void poll_idle(struct download *download, uint64_t idle_ms, bool is_full)
     }
 }
 
+static uint64_t rate_of(const struct download *download, uint64_t now_ms)
+{
+    return download->is_sourcing ? transfer_rate_of(&download->rate, now_ms) : 0;
+}
+
+static void tick_all(struct downloads *downloads, uint64_t now_ms)
+{
+    uint64_t rate = 0;
+    size_t n = 0;
+
+    LIST_FOR_EACH (item, &downloads->items) {
+        const struct download *download = container_of(item, struct download, link);
+
+        n += download->is_sourcing;
+        rate += rate_of(download, now_ms);
+    }
+    LIST_FOR_EACH (item, &downloads->items) {
+        struct download *download = container_of(item, struct download, link);
+
+        download_tick(download,
+                      n > 1 && pace_is_congested(n - 1, rate - rate_of(download, now_ms)));
+    }
+}
+
 static void tick(struct periodic *job)
 {
     struct downloads *downloads = container_of(job, struct downloads, job);
@@ -316,10 +342,10 @@ static void tick(struct periodic *job)
     bool is_full = room_check(downloads, 0, NULL) != OK;
 
     room_tick(downloads);
+    tick_all(downloads, now);
     LIST_FOR_EACH (item, &downloads->items) {
         struct download *download = container_of(item, struct download, link);
 
-        download_tick(download);
         if (list_is_empty(&download->followers)) {
             poll_idle(download, now - download->idle_ms,
                       download->transit.size > 0 ? room_is_overdrawn(downloads) : is_full);

@@ -36,10 +36,11 @@ enum follow_need {
     /* The bytes, from a file if the disk has space and otherwise through memory. */
     FOLLOW_BYTES,
     FOLLOW_PASSING, /* The bytes through memory. */
-    /* The bytes from a file, while it grows. If this node should store it, the disk has room. */
+    /* The bytes from a file, while it grows. For a member, this node must have room to store it. */
     FOLLOW_SHARED,
-    FOLLOW_FILE, /* A file with the whole blob. */
-    FOLLOW_COPY, /* A stored blob on this node, even if the follower leaves early. */
+    FOLLOW_STORED, /* Only the end of a download by a node that has room to store the blob. */
+    FOLLOW_FILE,   /* A file with the whole blob. */
+    FOLLOW_COPY,   /* A stored blob on this node, even if the follower leaves early. */
     /* A range that a running download would reach too late. If that is worth its cost, the range
      * gets its own download through memory, which is not verified. */
     FOLLOW_EXCERPT,

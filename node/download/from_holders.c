@@ -77,8 +77,14 @@ static void cancel(struct source *source)
     holder_read_cancel(&request->read);
 }
 
+static bool sets_pace(const struct source *source)
+{
+    (void)source;
+    return true;
+}
+
 const struct origin holders_origin = {
-    .noun = "holder", .checks_pace = true, .ask = ask, .pause = pause_read, .cancel = cancel};
+    .noun = "holder", .sets_pace = sets_pace, .ask = ask, .pause = pause_read, .cancel = cancel};
 
 static void followed_cb(void *answer, enum error error, const struct reason *why)
 {

@@ -32,13 +32,13 @@ struct origin {
      * with is_tried_by_each. May be NULL. */
     bool (*takes_refusal)(struct source *source, const struct reason *why);
 
-    /* If true, the origin itself replaces a connection that crawls (node/content/pace.h). */
-    bool checks_pace;
-
     /* Fetches the bytes from source->offset up to source->end. It calls source_take() for each
      * piece, and then source_end(). */
     void (*ask)(struct source *source);
     void (*pause)(struct source *source, bool is_paused);
+    /* Returns true if the origin itself limits the request's rate, or replaces it if it crawls
+     * (node/content/pace.h). May be NULL. */
+    bool (*sets_pace)(const struct source *source);
     /* After this call, the origin must call neither source_take() nor source_end(). */
     void (*cancel)(struct source *source);
     /* Returns true if the copies that the log lists may be used. If this is NULL, they always

@@ -129,11 +129,17 @@ void room_tick(struct downloads *downloads)
 
 /* --- the choice ------------------------------------------------------------------------------- */
 
+bool room_is_required(const struct follower *follower)
+{
+    return follower->need == FOLLOW_COPY ||
+           (follower->need == FOLLOW_SHARED && follower->is_direct);
+}
+
 static bool is_to_be_stored(struct downloads *downloads, const struct follower *follower)
 {
     const struct origin *origin = downloads->origin;
 
-    if (follower->need == FOLLOW_COPY) {
+    if (room_is_required(follower) || follower->need == FOLLOW_STORED) {
         return true;
     }
     return follower->need != FOLLOW_PASSING && origin->is_wanted != NULL &&
@@ -153,7 +159,9 @@ struct room room_find(struct downloads *downloads, const struct follower *follow
     enum follow_need need = follower->need;
     uint64_t waited_ms = clock_monotonic_ms() - follower->joined_ms;
     bool may_pass = need == FOLLOW_BYTES || need == FOLLOW_PASSING;
-    bool is_stored, must_be_stored, is_coming;
+    bool may_transit = need != FOLLOW_PASSING && need != FOLLOW_STORED &&
+                       !room_is_required(follower);
+    bool is_stored, is_coming;
     struct room room = {.kind = ROOM_TRANSIT};
 
     if (need == FOLLOW_EXCERPT) {
@@ -164,13 +172,14 @@ struct room room_find(struct downloads *downloads, const struct follower *follow
         return (struct room){.kind = ROOM_DISK};
     }
     is_coming = is_stored && is_room_coming(downloads, follower);
-    must_be_stored = is_stored && (need == FOLLOW_COPY || need == FOLLOW_SHARED);
-    if (need != FOLLOW_PASSING && !must_be_stored &&
-        take_transit(downloads, follower->size, &room.transit)) {
+    if (may_transit && take_transit(downloads, follower->size, &room.transit)) {
         return room;
     }
     if (is_coming && waited_ms < EVICTION_WAIT_MS) {
         return (struct room){.kind = ROOM_LATER};
+    }
+    if (need == FOLLOW_STORED) {
+        return (struct room){.kind = ROOM_ELSEWHERE};
     }
     if (may_pass && take_window(downloads, false)) {
         return (struct room){.kind = ROOM_MEMORY};

@@ -18,7 +18,8 @@ enum room_kind {
     ROOM_LATER, /* An eviction or the end of another download may soon make room: ask again. */
     ROOM_DISK,  /* A file that may become a blob of this node. */
     ROOM_TRANSIT,
-    ROOM_MEMORY, /* A window of the content, for this follower alone. */
+    ROOM_MEMORY,    /* A window of the content, for this follower alone. */
+    ROOM_ELSEWHERE, /* Another node stores it. The bytes only show its progress, and are dropped. */
 };
 
 struct room {
@@ -33,6 +34,8 @@ struct room room_find(struct downloads *downloads, const struct follower *follow
 enum error room_check(struct downloads *downloads, uint64_t size, struct reason *why) MUST_USE;
 /* Returns ERROR_FULL, with that reason. */
 enum error room_fail(const struct downloads *downloads, struct reason *why);
+/* True if the follower relies on this node to store the blob. */
+bool room_is_required(const struct follower *follower);
 /* True if the transit files exceed their budget, because the free space has shrunk. */
 bool room_is_overdrawn(struct downloads *downloads);
 /* Call every DOWNLOADS_TICK_MS: takes connections from clients that have stopped reading. */

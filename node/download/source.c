@@ -27,6 +27,7 @@
 #include "node/download/origin.h"
 #include "node/download/owner_order.h"
 #include "node/download/private.h"
+#include "node/download/room.h"
 #include "node/http/error_reason.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/holders.h"
@@ -97,14 +98,10 @@ bool source_is_partial(const struct source *source)
 
 static void add_substitutes(struct source *source);
 
-void source_end(struct source *source, enum error error, const struct reason *why)
+/* This node cannot do its part. */
+static void pass_on(struct source *source, enum error error, const struct reason *why)
 {
-    PRE(source->state == SOURCE_AT_ORIGIN && (error != OK || source->offset == source->end));
-    if (error != ERROR_IO) {
-        source_over(source, error, why);
-        return;
-    }
-    note_trouble(source);
+    source->trouble_error = error;
     source->trouble = *why;
     source->state = SOURCE_CHOOSING;
     source->pace = (struct pace){0};
@@ -114,8 +111,25 @@ void source_end(struct source *source, enum error error, const struct reason *wh
     source_next(source);
 }
 
+void source_end(struct source *source, enum error error, const struct reason *why)
+{
+    PRE(source->state == SOURCE_AT_ORIGIN && (error != OK || source->offset == source->end));
+    if (error == ERROR_IO) {
+        note_trouble(source);
+        pass_on(source, error, why);
+    } else {
+        source_over(source, error, why);
+    }
+}
+
 static void ask_origin(struct source *source)
 {
+    struct reason why;
+
+    if (source->is_elsewhere) {
+        pass_on(source, room_fail(source->downloads, &why), &why);
+        return;
+    }
     source->is_upstream = true;
     source->state = SOURCE_AT_ORIGIN;
     source->downloads->origin->ask(source);
@@ -133,11 +147,11 @@ static enum error explain_trouble(const struct source *source, struct reason *wh
                          name_of(source, source->members[i]).text);
         }
     }
-    fail(why, ERROR_IO, "%.380s (on %s%s)", source->trouble.text,
+    fail(why, source->trouble_error, "%.380s (on %s%s)", source->trouble.text,
          name_of(source, source->members[source->self]).text, buffer_string(&others));
     why->code = source->trouble.code;
     buffer_release(&others);
-    return ERROR_IO;
+    return source->trouble_error;
 }
 
 /* --- from another member ---------------------------------------------------------------------- */
@@ -274,6 +288,8 @@ static void ask_member(struct source *source, uint64_t member)
     escape_append(&target, bytes_of_string(source->repository));
     if (asks_for_held_only(source)) {
         buffer_append_string(&target, "&held=1");
+    } else if (source->demand.must_be_stored) {
+        buffer_append_string(&target, "&store=1");
     }
     buffer_clear(&source->error_body);
     source->begun_at = source->offset;
@@ -304,7 +320,7 @@ static void source_next(struct source *source)
         source_over(source, explain_trouble(source, &why), &why);
         return;
     }
-    pace_interrupt(&source->pace);
+    pace_reconnect(&source->pace);
     source->asked_ms = clock_monotonic_ms();
     log_origin_set(&source->demand.client);
     if (source->next++ == source->self) {
@@ -417,7 +433,8 @@ void source_start(struct source *source, struct downloads *downloads,
                               .digest = blob->digest,
                               .size = blob->size,
                               .offset = blob->offset,
-                              .end = blob->end};
+                              .end = blob->end,
+                              .is_elsewhere = blob->is_elsewhere};
     buffer_init(&source->error_body, ERROR_BODY_MAX);
     if (asks_members) {
         add_holders(source);
@@ -445,7 +462,8 @@ enum error source_check_relied_on(const struct source *source, struct reason *wh
     return source->n > source->self + 1 ? explain_trouble(source, why) : OK;
 }
 
-/* Holders take turns. Any other member would only ask the origin, so it gets a new connection. */
+/* Holders take turns. Any other member passes on the origin's bytes, and gives up itself if they
+ * crawl, so it only gets a new connection. */
 static void leave_slow_member(struct source *source, enum pace_verdict verdict)
 {
     size_t at = source->next - 1;
@@ -453,8 +471,7 @@ static void leave_slow_member(struct source *source, enum pace_verdict verdict)
 
     source->state = SOURCE_MOVING;
     peer_cancel(&source->peer);
-    if (verdict == PACE_GIVE_UP) {
-        note_trouble(source);
+    if (verdict == PACE_GIVE_UP && at < source->n_holders) {
         source->pace = (struct pace){0};
         return;
     }
@@ -465,7 +482,7 @@ static void leave_slow_member(struct source *source, enum pace_verdict verdict)
     source->members[at] = slow;
 }
 
-void source_tick(struct source *source)
+void source_tick(struct source *source, bool is_congested)
 {
     const struct origin *origin = source->downloads->origin;
     bool is_at_origin = source->state == SOURCE_AT_ORIGIN;
@@ -473,7 +490,12 @@ void source_tick(struct source *source)
     struct peer_name member;
     struct reason why;
 
-    if (origin->checks_pace || (!is_at_origin && source->state != SOURCE_AT_MEMBER)) {
+    if (!is_at_origin && source->state != SOURCE_AT_MEMBER) {
+        return;
+    }
+    if (is_congested || source->is_paused ||
+        (is_at_origin && origin->sets_pace != NULL && origin->sets_pace(source))) {
+        pace_interrupt(&source->pace, clock_monotonic_ms());
         return;
     }
     verdict = pace_judge(&source->pace, clock_monotonic_ms(), source->end - source->offset,
@@ -500,7 +522,7 @@ void source_tick(struct source *source)
 void source_pause(struct source *source, bool is_paused)
 {
     source->is_paused = is_paused;
-    pace_interrupt(&source->pace);
+    pace_interrupt(&source->pace, clock_monotonic_ms());
     if (source->state == SOURCE_AT_ORIGIN) {
         source->downloads->origin->pause(source, is_paused);
     } else if (source->state == SOURCE_AT_MEMBER) {

@@ -25,7 +25,8 @@ struct source_events {
     /* The last event. OK: all bytes arrived. ERROR_BLOB_UNKNOWN: the origin has no such blob.
      * ERROR_DIGEST: the origin sent wrong content to the member that was asked; the received bytes
      * are useless. ERROR_CANCELED: source_cancel(). ERROR_UNAVAILABLE: the origin refuses.
-     * ERROR_IO: the nodes that were tried could not get an answer. why is for the client. */
+     * ERROR_IO: the nodes that were tried could not get an answer. ERROR_FULL: see is_elsewhere.
+     * why is for the client. */
     void (*done)(struct source *source, enum error error, const struct reason *why);
 };
 
@@ -44,6 +45,7 @@ struct source_demand {
      * recently asks other members before, for content that they have or get from the origin. */
     bool is_direct;
     bool is_own; /* A client or job of this node, for which others step in if this node fails. */
+    bool must_be_stored; /* A member without room must refuse, and not only pass it on. */
     struct log_origin client;
 };
 
@@ -67,7 +69,9 @@ struct source {
      * content that they have, and this node. */
     size_t n_holders, first_held_only, self;
     struct pace pace;
-    struct reason trouble; /* Why this node failed at the origin, once next is past it. */
+    bool is_elsewhere;
+    enum error trouble_error; /* Why this node failed, once next is past it. */
+    struct reason trouble;
     enum source_state state;
     bool is_second; /* The member did not answer, and is asked a second time. */
     struct peer_request peer;
@@ -79,6 +83,7 @@ struct source_blob {
     struct digest digest;
     uint64_t size, offset, end; /* The bytes from offset up to end are wanted, at least one. */
     bool is_unshared;           /* Use copies of members, but let none download it. */
+    bool is_elsewhere;          /* This node has no room, so another one must download it. */
 };
 
 /* done() may be called before this returns. */
@@ -90,8 +95,9 @@ void source_start(struct source *source, struct downloads *downloads,
 void source_go_upstream(struct source *source);
 /* May another member begin to rely on this node? ERROR_IO: it has failed at the origin. */
 enum error source_check_relied_on(const struct source *source, struct reason *why) MUST_USE;
-/* Call regularly: replaces a request that crawls. done() may be called before this returns. */
-void source_tick(struct source *source);
+/* Call regularly: replaces a request that crawls, unless the link is congested. done() may be
+ * called before this returns. */
+void source_tick(struct source *source, bool is_congested);
 /* Pause and resume the pieces; a few may still arrive after a pause. */
 void source_pause(struct source *source, bool is_paused);
 /* done() follows, perhaps before this returns. */

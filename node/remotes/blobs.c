@@ -55,6 +55,7 @@ struct blob_pull {
     struct digest digest;
     uint64_t size;             /* 0: unknown. */
     bool is_direct, only_held; /* See struct follower_options. */
+    enum follow_need need;
     struct control_read read;
     struct remote_ask ask;
     struct blob_resort resort;
@@ -240,6 +241,7 @@ static void answer_download(struct blob_pull *pull, uint64_t size)
     struct follow_options options = {.repository = pull->repository,
                                      .digest = pull->digest,
                                      .size = size,
+                                     .need = pull->need,
                                      .is_direct = pull->is_direct,
                                      .only_held = pull->only_held};
     char digest[DIGEST_TEXT_MAX];
@@ -285,6 +287,7 @@ static void answer_held(struct blob_pull *pull, const struct blob_record *record
         again = pull_make(pull->exchange, bytes_of_string(pull->repository), &pull->digest,
                           record->size, pull->is_direct);
         again->only_held = pull->only_held;
+        again->need = pull->need;
         again->resort.end = resort_end;
         blob_serve_or(pull->exchange, &pull->digest, record, &again->resort);
     } else {
@@ -378,10 +381,12 @@ void remote_blob_serve(struct exchange *exchange, struct bytes repository,
 }
 
 void remote_blob_serve_peer(struct exchange *exchange, struct bytes repository,
-                            const struct digest *digest, uint64_t size, bool only_held)
+                            const struct digest *digest, uint64_t size, bool only_held,
+                            bool must_store)
 {
     struct blob_pull *pull = pull_make(exchange, repository, digest, size, true);
 
     pull->only_held = only_held;
+    pull->need = must_store ? FOLLOW_SHARED : FOLLOW_BYTES;
     serve(pull);
 }

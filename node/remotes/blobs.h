@@ -18,8 +18,10 @@ void remote_blob_serve(struct exchange *exchange, struct bytes repository,
                        const struct digest *digest);
 
 /* For another member that considers this one the blob's fetch owner, and sends its size. only_held:
- * see struct follower_options (node/download/downloads.h). */
+ * see struct follower_options (node/download/downloads.h). must_store: refuse with 507 if this node
+ * has no room for the blob. */
 void remote_blob_serve_peer(struct exchange *exchange, struct bytes repository,
-                            const struct digest *digest, uint64_t size, bool only_held);
+                            const struct digest *digest, uint64_t size, bool only_held,
+                            bool must_store);
 
 #endif

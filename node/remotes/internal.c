@@ -74,7 +74,7 @@ static void get_answer(struct exchange *exchange)
 
 static void get_blob(struct exchange *exchange)
 {
-    struct bytes repository, text, held;
+    struct bytes repository, text, flag;
     struct digest digest;
     uint64_t size;
 
@@ -86,7 +86,8 @@ static void get_blob(struct exchange *exchange)
         return;
     }
     remote_blob_serve_peer(exchange, repository, &digest, size,
-                           exchange_query(exchange, "held", 0, &held));
+                           exchange_query(exchange, "held", 0, &flag),
+                           exchange_query(exchange, "store", 0, &flag));
 }
 
 const struct route routes_remote_of_peers[] = {

@@ -37,6 +37,7 @@ struct blob_request {
     struct upstream_request upstream;
     uint64_t begun_at; /* The source's offset at that time. */
     bool is_afresh;    /* It has asked for the whole, although the first bytes are not missing. */
+    bool has_rate;     /* The remote has the setting `rate`. */
     uint64_t skip;     /* So many of these have yet to arrive. */
 };
 
@@ -171,6 +172,7 @@ static void ask_from(struct source *source, uint64_t offset)
 
         request->source = source;
         request->begun_at = source->offset;
+        request->has_rate = remote.settings->rate > 0;
         request->skip = source->offset - offset;
         request->is_afresh = request->skip > 0;
         source->request = request;
@@ -198,6 +200,11 @@ static void pause_upstream(struct source *source, bool is_paused)
     } else {
         upstream_resume(request_of(source));
     }
+}
+
+static bool sets_pace(const struct source *source)
+{
+    return ((const struct blob_request *)source->request)->has_rate;
 }
 
 static void cancel_upstream(struct source *source)
@@ -302,6 +309,7 @@ const struct origin remotes_origin = {.noun = "registry",
                                       .peer_path = "/internal/v1/remote/blobs/",
                                       .ask = ask_upstream,
                                       .pause = pause_upstream,
+                                      .sets_pace = sets_pace,
                                       .cancel = cancel_upstream,
                                       .may_use_copies = may_use_copies,
                                       .is_kept = is_kept,

@@ -376,7 +376,7 @@ static void arrived_cb(struct growing_file_reader *reader)
     enum error error = growing_file_poll(slot->follower->growing, &readable, &why);
 
     if (error != OK) {
-        note_error(slot->fetch, ERROR_UNAVAILABLE, &why, 5);
+        note_error(slot->fetch, error == ERROR_FULL ? error : ERROR_UNAVAILABLE, &why, 5);
     }
     slot_end(slot);
 }
@@ -387,7 +387,8 @@ static void joined_cb(struct follower *follower)
 
     slot->follower = follower;
     if (follower->error != OK) {
-        note_error(slot->fetch, follower->error, &follower->why, follower->retry_s);
+        note_error(slot->fetch, follower->error == ERROR_IO ? ERROR_UNAVAILABLE : follower->error,
+                   &follower->why, follower->retry_s);
         slot_end(slot);
     } else {
         slot->reader.data = slot;
@@ -422,7 +423,7 @@ static void blob_start(struct image_fetch *fetch, const struct image_blob *blob)
     const struct follower_options options = {.repository = bytes_of_string(fetch->repository),
                                              .digest = blob->digest,
                                              .size = blob->size,
-                                             .need = FOLLOW_SHARED};
+                                             .need = FOLLOW_STORED};
     struct slot *slot = memory_zero(sizeof *slot);
 
     slot->fetch = fetch;

@@ -5,10 +5,13 @@ import socket
 
 import pytest
 
+import buckets
+import caches
 import caisson
 import cold_content
 import disks
 import download_sources
+import upstream
 from download_sources import MARK, MIB, NODES, get, request
 
 pytestmark = [pytest.mark.long, pytest.mark.skipif(bool(disks.lacks()), reason=disks.lacks() or "-")]
@@ -36,14 +39,14 @@ def bucket():
 
 
 @contextlib.contextmanager
-def stalled(source, requests):
-    """Clients that get the header of their answer, and read nothing more. requests: (node, layer, first byte)."""
+def stalled(source, requests, must_begin=True):
+    """Clients that read at most the header of their answer. requests: (node, layer, first byte)."""
     with contextlib.ExitStack() as stack:
         connections = [stack.enter_context(contextlib.closing(request(source.cluster, node, layer.path, first)))
                        for node, layer, first in requests]
         for connection in connections:
             connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
-        answers = [connection.getresponse() for connection in connections]
+        answers = [connection.getresponse() for connection in connections if must_begin]
         assert {answer.status for answer in answers} <= {200, 206}
         yield
 
@@ -104,6 +107,42 @@ def test_a_full_cache_fetches_a_new_layer_once(remote, sizes):
         list(pool.map(lambda layer: rollout(remote, layer, 24), layers))
     assert remote.hub.sent() == sum(sizes), remote.cluster.logs()
     assert all(is_cached(remote, layer) for layer in [*layers, old[-1]])
+
+
+@pytest.mark.parametrize("limit, n", [("setting", 1), ("setting", 12), ("link", 18)])
+def test_a_slow_uplink_is_no_reason_to_ask_again(remote, monkeypatch, limit, n):
+    if limit == "setting":
+        buckets.must(remote.cluster, "remote", "update", "hub", "--rate", "10kB")
+    else:
+        monkeypatch.setattr(upstream, "PIECE", 4096)
+        remote.hub.mood.rate = 12_000
+    layers = [remote.layer(320_000) for _ in range(n)]
+    with stalled(remote, [(i % 3 + 1, layer, None) for i, layer in enumerate(layers)], must_begin=False):
+        caisson.let_pass(12)
+        assert remote.hub.count("blob") == n, remote.cluster.logs()
+
+
+def test_a_silent_connection_is_replaced_before_its_timeout(remote):
+    layer = remote.layer(6 * MIB)
+    remote.links.spoil("holds")
+    rollout(remote, layer, 6)
+    assert "is requested again" in remote.cluster.logs()
+
+
+@pytest.mark.parametrize("full", [(1,), (2, 3), NODES])
+def test_a_mirror_needs_only_some_disks_with_room(remote, full):
+    """The other nodes take over, whichever runs the mirror or owns a layer."""
+    layers = {f"app{i}": bytes([i]) * 2 * MIB for i in range(6)}
+    for name, data in layers.items():
+        remote.hub.push(name, "1", [data])
+    for node in full:
+        remote.disks[node].fill(MARK * 9 // 8)
+    mirror = caches.Mirror(remote.cluster, remote="hub", repositories=list(layers), tags={"match": ["1"]})
+    if full == NODES:
+        mirror.trouble("caisson gc run")
+        return
+    caisson.wait_until(lambda: all(cold_content.files(remote.cluster, caisson.digest_of(data))
+                                   for data in layers.values()), 60, f"all are stored: {mirror.looks()}")
 
 
 def test_layers_that_only_pass_through_evict_nothing_and_refuse_no_push(remote):

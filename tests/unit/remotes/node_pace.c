@@ -58,11 +58,32 @@ static void test_pace__waiting_is_not_crawling(void **state)
     (void)state;
     assert_int_equal(pace_judge(&pace, 60000, MUCH, PACE_SAME_SOURCE), PACE_GO_ON);
     pace_count(&pace, 60000, 1);
-    pace_interrupt(&pace);
+    pace_interrupt(&pace, 119000);
     assert_int_equal(pace_judge(&pace, 120000, MUCH, PACE_SAME_SOURCE), PACE_GO_ON);
     pace_count(&pace, 120000, 1);
     assert_int_equal(pace_judge(&pace, 120001, MUCH, PACE_SAME_SOURCE), PACE_GO_ON);
     assert_int_equal(pace_judge(&pace, 180000, MUCH, PACE_SAME_SOURCE), PACE_CHANGE);
+}
+
+static void test_pace__silence_ends_a_connection_once(void **state)
+{
+    struct pace pace = {0};
+    uint64_t now_ms = 1;
+
+    (void)state;
+    assert_int_equal(run(&pace, &now_ms, 9000 * KIB, MUCH, PACE_SAME_SOURCE), PACE_GO_ON);
+    assert_int_equal(pace_judge(&pace, PACE_SILENT_MS, MUCH, PACE_SAME_SOURCE), PACE_GO_ON);
+    assert_int_equal(pace_judge(&pace, PACE_SILENT_MS + 1, MUCH, PACE_SAME_SOURCE), PACE_CHANGE);
+    assert_int_equal(pace_judge(&pace, 100000, MUCH, PACE_SAME_SOURCE), PACE_GO_ON);
+}
+
+static void test_pace__congestion(void **state)
+{
+    (void)state;
+    assert_true(pace_is_congested(59, 125 * KIB));
+    assert_true(pace_is_congested(1, 4 * KIB));
+    assert_false(pace_is_congested(59, 4 * KIB - 1)); /* The link is dead. */
+    assert_false(pace_is_congested(2, 128 * KIB));    /* The others are fine. */
 }
 
 int main(void)
@@ -70,6 +91,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_pace__verdicts),
         cmocka_unit_test(test_pace__waiting_is_not_crawling),
+        cmocka_unit_test(test_pace__silence_ends_a_connection_once),
+        cmocka_unit_test(test_pace__congestion),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
