@@ -6605,7 +6605,7 @@ components:
             bytes: {type: integer}
             tags: {type: integer}
             anonymous: {type: boolean, description: "Whether everyone can pull from it, as clients of a registry mirror need to"}
-            up: {type: boolean, description: "Whether the last upstream response to this node, or with nodes=all to any node, was successful. Absent if there was no request in the last hour"}
+            up: {type: boolean, description: "Whether the last upstream response to this node, or with nodes=all to any node, was successful. A node's own trouble does not count while another node gets through. Absent if there was no request in the last hour"}
             barred: {type: string, description: "Why this node would not connect to the upstream registry, if it is given as an IP address instead of a name"}
             trouble: {type: string, description: "The last failure, if no successful response followed"}
             answered: {type: string, format: date-time, description: The last successful response}
@@ -6616,9 +6616,10 @@ components:
               properties: {since: {type: string, format: date-time}, by: {type: string}, reason: {type: string}}
             ending: {type: boolean, description: It is being removed}
             nodes: {$ref: '#/components/schemas/RemoteNodes'}
+            failing_nodes: {$ref: '#/components/schemas/RemoteNodes'}
     RemoteNodes:
       type: array
-      description: The result of a fresh request from each node to the upstream registry
+      description: The result of a fresh request from each node to the upstream registry. As failing_nodes, the nodes whose last request failed within 15 minutes while others get through
       items:
         type: object
         required: [node, ok]

@@ -23,8 +23,9 @@ static void find_failed_nodes(const char *name, const struct remote_nodes *found
 static void find_remote(const char *name, const json_t *state, struct findings *out)
 {
     const char *trouble = json_member_string(state, "trouble");
-    struct remote_nodes found;
+    struct remote_nodes found, earlier;
 
+    remote_nodes_read(json_object_get(state, "failing_nodes"), &earlier);
     remote_nodes_read(json_object_get(state, "nodes"), &found);
     if (found.failed[0] != '\0') {
         find_failed_nodes(name, &found, out);
@@ -32,6 +33,11 @@ static void find_remote(const char *name, const json_t *state, struct findings *
         findings_add(out, FINDING_BAD, "remote", "the registry behind %s: %s", name,
                      trouble != NULL ? trouble : "it does not respond");
         findings_fix(out, "caisson remote test %s/IMAGE shows the failing step.", name);
+    } else if (earlier.failed[0] != '\0') {
+        findings_add(out, FINDING_SOON, "remote",
+                     "%s could not use the registry behind %s, so other nodes fetch instead: %s",
+                     earlier.failed, name, earlier.trouble);
+        findings_fix(out, "caisson remote test %s/IMAGE tests every node again.", name);
     } else if (found.unknown[0] != '\0') {
         findings_add(out, FINDING_GOOD, "remote", "%s: " REMOTE_NODE_UNKNOWN, name, found.unknown);
         findings_mark_skipped(out);

@@ -2,6 +2,8 @@
 
 #include "base/clock.h"
 #include "base/json.h"
+#include "node/api/remotes/probe.h"
+#include "node/core/peers/peers.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
 #include "node/http/response.h"
@@ -9,6 +11,12 @@
 #include "store/catalog/remotes/remotes.h"
 
 #include <stdio.h>
+
+/* A success shows that a node gets through if it is at most this much older than the last failure
+ * of another node. When all nodes try at once, a timeout ends well after the successes. */
+#define SAME_TIME_MS 60000
+/* A node with trouble is asked less often, so its last failure may outlast the cause. */
+#define FAILING_MS (15 * 60000)
 
 static void visit_status(void *data, const struct upstream_status *status)
 {
@@ -21,6 +29,9 @@ static void visit_status(void *data, const struct upstream_status *status)
     one = json_pack("{s:b, s:o, s:I}", "up", (int)status->is_up, "trouble",
                     json_of_text(bytes_of_string(status->trouble)), "age_ms",
                     (json_int_t)(now_ms - status->ended_ms));
+    if (status->is_local) {
+        json_object_set_new(one, "local", json_true());
+    }
     if (status->good_ms != 0) {
         json_object_set_new(one, "good_age_ms",
                             json_integer((json_int_t)(now_ms - status->good_ms)));
@@ -31,11 +42,20 @@ static void visit_status(void *data, const struct upstream_status *status)
     json_object_set_new(data, status->name, one);
 }
 
+static json_t *own_results(struct worker *worker)
+{
+    json_t *results = json_object();
+
+    upstream_visit(worker->first->upstream, visit_status, results);
+    return results;
+}
+
 json_t *health_here(struct worker *worker)
 {
-    json_t *health = json_object();
+    json_t *health = json_object(), *results = own_results(worker);
 
-    upstream_visit(worker->first->upstream, visit_status, health);
+    health_merge(health, peers_name(worker->peers, peers_self(worker->peers)).text, results);
+    json_decref(results);
     return health;
 }
 
@@ -45,33 +65,60 @@ static int64_t age(const json_t *one, const char *key)
     return json_member_int(one, key, INT64_MAX);
 }
 
-void health_merge(json_t *health, json_t *theirs)
+/* What is known of a remote. "latest" is the latest result of all, "shared" the latest that is not
+ * one node's trouble, and "local" lists those that may be. */
+static json_t *known_of(json_t *health, const char *remote)
+{
+    if (json_object_get(health, remote) == NULL) {
+        json_object_set_new(health, remote, json_pack("{s:[]}", "local"));
+    }
+    return json_object_get(health, remote);
+}
+
+static void keep_later(json_t *known, const char *key, json_t *one)
+{
+    if (age(one, "age_ms") < age(json_object_get(known, key), "age_ms")) {
+        json_object_set(known, key, one);
+    }
+}
+
+void health_merge(json_t *health, const char *node, json_t *theirs)
 {
     const char *name;
     json_t *one;
 
     json_object_foreach(theirs, name, one)
     {
-        json_t *known = json_object_get(health, name);
-        int64_t good_ms = age(one, "good_age_ms"), known_good_ms = age(known, "good_age_ms");
+        json_t *known = known_of(health, name);
 
-        if (age(one, "age_ms") < age(known, "age_ms")) {
-            json_object_set(health, name, one);
-            known = one;
+        if (age(one, "good_age_ms") < age(known, "good_age_ms")) {
+            json_object_set(known, "good_age_ms", json_object_get(one, "good_age_ms"));
         }
-        good_ms = good_ms < known_good_ms ? good_ms : known_good_ms;
-        if (known != NULL && good_ms != INT64_MAX) {
-            json_object_set_new(known, "good_age_ms", json_integer(good_ms));
+        keep_later(known, "latest", one);
+        if (!json_is_true(json_object_get(one, "local"))) {
+            keep_later(known, "shared", one);
+        } else if (age(one, "age_ms") < FAILING_MS) {
+            node_results_add(json_object_get(known, "local"),
+                             json_pack("{s:s, s:b, s:o}", "node", node, "ok", 0, "trouble",
+                                       json_of_text(json_member_bytes(one, "trouble"))));
         }
     }
 }
 
 void health_set_nodes(json_t *health, const char *remote, json_t *nodes_taken)
 {
-    if (json_object_get(health, remote) == NULL) {
-        json_object_set_new(health, remote, json_object());
-    }
-    json_object_set_new(json_object_get(health, remote), "nodes", nodes_taken);
+    json_object_set_new(known_of(health, remote), "nodes", nodes_taken);
+}
+
+/* Is some node getting through, whatever trouble the others have? */
+static bool gets_through(const json_t *known)
+{
+    const json_t *shared = json_object_get(known, "shared");
+    int64_t age_ms = age(shared, "age_ms");
+
+    return json_is_true(json_object_get(shared, "up")) &&
+           (age_ms <= SAME_TIME_MS ||
+            age_ms - SAME_TIME_MS <= age(json_object_get(known, "latest"), "age_ms"));
 }
 
 void health_free(void *health)
@@ -82,14 +129,18 @@ void health_free(void *health)
 void health_show(const json_t *health, struct bytes remote, uint64_t now_ms, json_t *state)
 {
     char name[REMOTE_NAME_MAX + 1];
-    const json_t *one;
+    const json_t *known, *one;
     int64_t good_ms, limit;
 
     snprintf(name, sizeof name, "%.*s", BYTES_ARG(remote));
-    one = json_object_get(health, name);
-    if (json_object_get(one, "nodes") != NULL) {
-        json_object_set(state, "nodes", json_object_get(one, "nodes"));
+    known = json_object_get(health, name);
+    if (json_object_get(known, "nodes") != NULL) {
+        json_object_set(state, "nodes", json_object_get(known, "nodes"));
     }
+    if (gets_through(known) && json_array_size(json_object_get(known, "local")) > 0) {
+        json_object_set(state, "failing_nodes", json_object_get(known, "local"));
+    }
+    one = json_object_get(known, gets_through(known) ? "shared" : "latest");
     if (json_object_get(one, "up") == NULL) {
         return;
     }
@@ -101,7 +152,7 @@ void health_show(const json_t *health, struct bytes remote, uint64_t now_ms, jso
     if (limit >= 0) {
         json_object_set_new(state, "limit_remaining", json_integer(limit));
     }
-    good_ms = age(one, "good_age_ms");
+    good_ms = age(known, "good_age_ms");
     if (good_ms >= 0 && (uint64_t)good_ms < now_ms) {
         json_object_set_new(state, "answered", json_of_time(now_ms - (uint64_t)good_ms));
     }
@@ -109,5 +160,5 @@ void health_show(const json_t *health, struct bytes remote, uint64_t now_ms, jso
 
 void health_get_for_peer(struct exchange *exchange)
 {
-    exchange_answer_json(exchange, 200, health_here(exchange_worker(exchange)));
+    exchange_answer_json(exchange, 200, own_results(exchange_worker(exchange)));
 }

@@ -13,6 +13,7 @@
 #include "node/api/remotes/settings.h"
 #include "node/core/config.h"
 #include "node/core/log_time.h"
+#include "node/core/peers/peers.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
@@ -149,9 +150,9 @@ static void member_answered(struct exchange *exchange, uint64_t member, const st
     json_t *theirs = NULL;
     struct reason why;
 
-    (void)member;
     if (text != NULL && json_parse(*text, HEALTH_SIZE_MAX, &theirs, &why) == OK) {
-        health_merge(exchange_data(exchange), theirs);
+        health_merge(exchange_data(exchange),
+                     peers_name(exchange_worker(exchange)->peers, member).text, theirs);
     }
     json_decref(theirs);
 }

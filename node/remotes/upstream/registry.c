@@ -365,7 +365,7 @@ bool registry_refuses_one(struct registry *registry, const char *repository)
 }
 
 void registry_count(struct registry *registry, enum upstream_kind kind, enum error error,
-                    const struct reason *why)
+                    bool is_final, const struct reason *why)
 {
     enum upstream_result result = result_of(error);
     struct upstream_status *status = &registry->status;
@@ -379,6 +379,7 @@ void registry_count(struct registry *registry, enum upstream_kind kind, enum err
     registry->used_ms = status->ended_ms = clock_monotonic_ms();
     status->requests[kind][result]++;
     status->is_up = is_good || why == NULL;
+    status->is_local = !status->is_up && !is_final;
     status->good_ms = is_good ? status->ended_ms : status->good_ms;
     snprintf(status->trouble, sizeof status->trouble, "%.255s", status->is_up ? "" : why->text);
     uv_mutex_unlock(&registry->upstream->lock);

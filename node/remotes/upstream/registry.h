@@ -114,9 +114,9 @@ bool registry_has_rate(const struct registry *registry);
  * not requested. */
 bool registry_refuses_one(struct registry *registry, const char *repository);
 /* Count a request for metrics. why: the registry's trouble; NULL: the failure was not the
- * registry's. */
+ * registry's. is_final: see struct upstream_answer. */
 void registry_count(struct registry *registry, enum upstream_kind kind, enum error error,
-                    const struct reason *why);
+                    bool is_final, const struct reason *why);
 /* Record the values of the headers RateLimit-Remaining, "76;w=21600", and RateLimit-Limit, which
  * may be "". */
 void registry_note_limit(struct registry *registry, const char *remaining, const char *limit);

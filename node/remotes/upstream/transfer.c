@@ -187,7 +187,7 @@ static void account(const struct upstream_transfer *transfer, struct reason *why
     const char *name = transfer->registry->status.name;
 
     registry_count(transfer->registry, transfer->kind, transfer->error,
-                   transfer->is_well ? NULL : why);
+                   transfer->request->answer.is_final, transfer->is_well ? NULL : why);
     if (transfer->error == ERROR_DENIED) {
         LOG_WARN("remote %s: %s", name, why->text);
     } else if (transfer->error != OK) {
@@ -237,10 +237,10 @@ static void report(struct upstream_transfer *transfer)
     char *next = transfer->next;
 
     PRE(transfer->step == TRANSFER_OVER);
+    request->answer.is_final = is_final(transfer);
     if (!transfer->is_api && transfer->upstream->command == NULL) {
         account(transfer, &why);
     }
-    request->answer.is_final = is_final(transfer);
     request->answer.retry_ms = transfer->retry_ms;
     request->answer.body =
         error == OK && (transfer->kind == UPSTREAM_MANIFEST || transfer->kind == UPSTREAM_DOCUMENT)

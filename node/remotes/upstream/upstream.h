@@ -161,6 +161,7 @@ struct upstream_status {
     int64_t limit_remaining; /* Pulls left in the upstream's limit; -1: unknown. */
     bool is_up;              /* The last answer is newer than the last failure. */
     char trouble[256];       /* The last failure; "" after a success. */
+    bool is_local;           /* That failure may be this node's: see is_final. */
     /* When the last request ended, and the last successful one, by clock_monotonic_ms(). 0:
      * none. */
     uint64_t ended_ms, good_ms;

@@ -227,6 +227,27 @@ def test_the_node_with_trouble_is_named_whichever_is_asked(site, hub, trouble):
     assert [one["level"] for one in about_remotes(site, 2)] == ["good"]
 
 
+def test_status_blames_the_upstream_only_if_no_node_gets_through(site, hub):
+    remote = site.remote(hub)
+    image = f"{remote.name}/{APP}:1.0"
+
+    def verdicts():
+        return {subprocess.run([BINARY, "status"], env=environment(site.cluster, None, node), capture_output=True,
+                               text=True, timeout=60, check=False).stdout.splitlines()[0] for node in NODES}
+    with site.broken("no route", 3):
+        run(site.cluster, "remote", "test", image, code=1)
+        for _ in range(2):  # Also after a later success of another node.
+            [verdict] = verdicts()
+            assert verdict.startswith(f"Warning: node-3 could not use the registry behind {remote.name}, "), verdict
+            assert remote.get(f"manifests/none{next(numbers)}").status == 404
+    run(site.cluster, "remote", "test", image)
+    assert not any("registry" in verdict for verdict in verdicts())
+    with site.broken("no route", *NODES):
+        assert remote.get("manifests/other").status == 503
+        [verdict] = verdicts()
+        assert verdict.startswith(f"UNHEALTHY: the registry behind {remote.name}: "), verdict
+
+
 @pytest.mark.slow
 def test_a_node_that_cannot_be_asked_is_unknown(site, hub):
     image = f"{site.remote(hub).name}/{APP}:1.0"

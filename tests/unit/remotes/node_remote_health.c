@@ -11,12 +11,15 @@
 /* The state of the remote "hub", as the API shows it, after this node knows a and hears b. */
 static json_t *merged(const char *a, const char *b)
 {
-    json_t *health = json_loads(a, 0, NULL), *theirs = json_loads(b, 0, NULL);
+    json_t *health = json_object(), *ours = json_loads(a, 0, NULL),
+           *theirs = json_loads(b, 0, NULL);
     json_t *state = json_object();
 
-    assert_non_null(health);
+    assert_non_null(ours);
     assert_non_null(theirs);
-    health_merge(health, theirs);
+    health_merge(health, "a", ours);
+    health_merge(health, "b", theirs);
+    json_decref(ours);
     json_decref(theirs);
     health_show(health, BYTES_LITERAL("hub"), NOW_MS, state);
     json_decref(health);
@@ -69,6 +72,32 @@ static void test_health__a_later_success_ends_it(void **state)
     check(earlier, REFUSED, bad);
 }
 
+#define CUT_OFF(age)                                                                               \
+    "{\"hub\": {\"up\": false, \"trouble\": \"no route\", \"local\": true, \"age_ms\": " age "}}"
+#define WELL(age) "{\"hub\": {\"up\": true, \"trouble\": \"\", \"age_ms\": " age "}}"
+#define NAMED(node)                                                                                \
+    "{\"up\": true, \"failing_nodes\": [{\"node\": \"" node                                        \
+    "\", \"ok\": false, \"trouble\": \"no route\"}]}"
+#define DOWN "{\"up\": false, \"trouble\": \"no route\"}"
+
+static void test_health__one_nodes_trouble_is_not_the_upstreams(void **state)
+{
+    static const char *const rows[][3] = {
+        {CUT_OFF("2000"), WELL("1000"), NAMED("a")},
+        {WELL("9000"), CUT_OFF("2000"), NAMED("b")},
+        {CUT_OFF("900000"), WELL("1000"), "{\"up\": true}"},
+        {CUT_OFF("2000"), WELL("90000"), DOWN},
+        {CUT_OFF("2000"), CUT_OFF("1000"), DOWN},
+        {CUT_OFF("2000"), "{}", DOWN},
+        {CUT_OFF("3000"), REFUSED, "{\"up\": false, \"trouble\": \"401 for the login\"}"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        check(rows[i][0], rows[i][1], rows[i][2]);
+    }
+}
+
 /* A member of another version may send such reports. */
 static void test_health__what_makes_no_sense_is_nothing(void **state)
 {
@@ -87,6 +116,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_health__trouble_of_any_node_shows),
         cmocka_unit_test(test_health__a_later_success_ends_it),
+        cmocka_unit_test(test_health__one_nodes_trouble_is_not_the_upstreams),
         cmocka_unit_test(test_health__what_makes_no_sense_is_nothing),
     };
 
