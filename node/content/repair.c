@@ -44,6 +44,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/replication.h"
+#include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/machine/catalog.h"
 #include "store/catalog/members.h"
 #include "store/catalog/placement.h"
@@ -631,8 +632,21 @@ static size_t want_holders(struct repair *repair, const struct want *want,
     return n;
 }
 
+/* Content that a promotion waits for is about to be kept, so it may use the room for uploads. */
+static bool is_only_cached(struct repair *repair, const struct digest *digest,
+                           const struct blob_record *blob)
+{
+    struct catalog_txn txn;
+    bool is_cached;
+
+    catalog_read(repair->worker->catalog, &txn);
+    is_cached = blob->is_replaceable && !catalog_is_reserved_by_any(&txn, digest);
+    catalog_read_end(&txn);
+    return is_cached;
+}
+
 /* Is there space for it? A completely full disk would stop the node. */
-static bool has_room(struct repair *repair, uint64_t size, bool is_replaceable)
+static bool has_room(struct repair *repair, uint64_t size, bool is_cached)
 {
     struct blob_store *blobs = repair->worker->content->blobs;
     struct reason why;
@@ -648,7 +662,7 @@ static bool has_room(struct repair *repair, uint64_t size, bool is_replaceable)
     }
     repair->status.is_full = !has_room;
     uv_mutex_unlock(&repair->lock);
-    if (has_room && is_replaceable) { /* No alarm for this: eviction soon makes room. */
+    if (has_room && is_cached) { /* No alarm for this: eviction soon makes room. */
         coming += UPLOADS_ROOM(repair->free_min);
         return blob_store_has_room(blobs, repair->free_min, size + coming, NULL) == OK;
     }
@@ -696,7 +710,7 @@ static void repair_begin(struct repair *repair, const struct want *want)
         return;
     }
     rest = blob.size - repair_parts_bytes(&repair->parts, &want->digest);
-    if (!has_room(repair, rest, blob.is_replaceable)) {
+    if (!has_room(repair, rest, is_only_cached(repair, &want->digest, &blob))) {
         make_room(repair, &want->digest, rest);
         repair->next_walk_ms = clock_monotonic_ms() + REPAIR_RETRY_MS;
         return;

@@ -59,15 +59,14 @@ static struct target_rule rule_of(struct catalog_txn *txn, const struct promotio
     struct replication_setting setting;
     struct placement placement;
 
-    if (!rule.has_bucket || catalog_level(txn) < LEVEL_8) {
-        return rule;
-    }
     catalog_setting(txn, item->target, &setting);
-    catalog_placement(txn, &placement);
-    quorum = catalog_write_quorum(txn, &setting);
-    rule.without_object = larger(rule.without_object, quorum);
-    /* A witness fetches nothing, so a second copy would wait for a server that is down. */
-    rule.with_object = setting.store == STORE_BUCKET && placement.n_witnesses > 0 ? 1 : quorum;
+    if (rule.has_bucket && catalog_level(txn) >= LEVEL_8) {
+        catalog_placement(txn, &placement);
+        quorum = catalog_write_quorum(txn, &setting);
+        rule.without_object = larger(rule.without_object, quorum);
+        /* A witness fetches nothing, so a second copy would wait for a server that is down. */
+        rule.with_object = setting.store == STORE_BUCKET && placement.n_witnesses > 0 ? 1 : quorum;
+    }
     /* Enough members fetch it even if as many are down as the cluster tolerates. */
     rule.reserved = larger(setting.copies, rule.without_object + (larger(members, 1) - 1) / 2);
     rule.reserved = rule.reserved < COPIES_MAX ? rule.reserved : COPIES_MAX;
@@ -278,10 +277,15 @@ static bool lacks_reservation(struct catalog_txn *txn, const struct promotion *p
         for (size_t k = 0; k < closure->n; k++) {
             const struct digest *digest = &closure->entries[k].digest;
             struct need need = need_of(txn, &rule, digest);
+            bool is_short = need.copies < need.wanted;
+            bool may_leave = rule.has_bucket && need.blob.store != STORE_DISK;
+            /* Cached content belongs on few nodes, and one of them may lack the room. */
+            bool may_stay_short = is_short && need.blob.is_replaceable &&
+                                  catalog_level(txn) >= LEVEL_11;
 
-            if ((need.blob.store != STORE_DISK &&
+            if (((may_leave || may_stay_short) &&
                  !catalog_is_reserved(txn, promotion->id, digest)) ||
-                (need.copies < need.wanted &&
+                (rule.has_bucket && is_short &&
                  blob_copies(&need.blob, cluster.copies) < need.wanted)) {
                 return true;
             }
@@ -300,7 +304,7 @@ void storage_conclude(struct catalog_txn *txn, const struct promotion *promotion
         wait_for_confirmation(promotion, evaluation);
         return;
     }
-    if (catalog_level(txn) < LEVEL_8 || !catalog_has_bucket(txn)) {
+    if (catalog_level(txn) < (catalog_has_bucket(txn) ? LEVEL_8 : LEVEL_11)) {
         return;
     }
     has_reservations = catalog_has_reservations(txn, promotion->id);
@@ -323,7 +327,8 @@ void storage_conclude(struct catalog_txn *txn, const struct promotion *promotion
     if (lacks_reservation(txn, promotion)) {
         evaluation->reservation = RESERVATION_MAKE;
     }
-    evaluation->is_fetching = !for_others && (for_layers || has_reservations);
+    evaluation->is_fetching = catalog_has_bucket(txn) && !for_others &&
+                              (for_layers || has_reservations);
     evaluation->awaits_bucket = for_layers && evaluation->reservation == RESERVATION_KEEP;
 }
 

@@ -14,7 +14,8 @@
  * object may be gone or out of reach. An open promotion reserves such content
  * (store/catalog/content/wanted_copies.h). The repair of the nodes then fetches it, which checks
  * its digest, and no cache drops it. The reservations last until the promotion ends or a gate
- * fails, so that blocked promotions cannot fill the disks. Pure, like all evaluation. */
+ * fails, so that blocked promotions cannot fill the disks. From LEVEL_11 on, it also reserves
+ * cached content that lacks copies, so that more nodes fetch it. Pure, like all evaluation. */
 
 #define STORAGE_CODE_FETCHING "LAYERS_FETCHING"
 /* What a node's check of the content (node/content/pull_check.h) waits for is noted in the

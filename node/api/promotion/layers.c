@@ -3,10 +3,16 @@
 #include "node/bucket/bucket.h"
 #include "node/content/content.h"
 #include "node/content/repair.h"
+#include "node/content/wanted_copies.h"
+#include "node/core/control/control.h"
+#include "node/core/control/leader_space.h"
+#include "node/core/control/troubles.h"
 #include "node/core/worker.h"
 #include "promotion/evaluation/evaluate.h"
 #include "promotion/evaluation/storage.h"
 #include "promotion/gates/gates.h"
+#include "raft/consensus.h"
+#include "store/catalog/placement.h"
 
 #include <string.h>
 
@@ -34,8 +40,53 @@ static const struct obstacle *obstacle_of(struct worker *worker)
     return bucket.exists && !bucket.is_up ? &down : repair.is_full ? &full : NULL;
 }
 
+/* Do full disks leave too few nodes for the missing copies? A reservation allows for a minority of
+ * nodes that cannot fetch. */
+static bool lacks_room(struct worker *worker)
+{
+    struct consensus_status log;
+    struct placement members;
+    size_t n_full = 0, n_unable = 0;
+
+    control_status(worker->control, &log);
+    placement_now(worker, &members);
+    for (size_t i = 0; i < log.n_members; i++) {
+        const struct member_status *member = &log.members[i];
+        uint64_t id = member->member.id;
+        bool is_full = member_is_full(member) ||
+                       (member->has_report && (member->troubles & TROUBLE_REPAIR_FULL) != 0);
+
+        if (members_contain(members.ids, members.n, id)) {
+            n_full += is_full;
+            n_unable += is_full || placement_is_witness(&members, id) ||
+                        (id != log.id && !member->connected);
+        }
+    }
+    return n_full > 0 && 2 * n_unable >= members.n;
+}
+
+/* NULL: none is known. */
+static const struct obstacle *obstacle_of_gate(struct worker *worker,
+                                               const struct gate_outcome *gate)
+{
+    static const struct obstacle full = {
+        "too few nodes have the disk space for another copy",
+        "free up space with `caisson gc run`, or enlarge the disks; "
+        "`caisson cluster status` shows which are full"};
+
+    if (strcmp(gate->code, STORAGE_CODE_FETCHING) == 0) {
+        return obstacle_of(worker);
+    }
+    return strcmp(gate->code, "REPLICAS_MISSING") == 0 && lacks_room(worker) ? &full : NULL;
+}
+
 bool layers_are_coming(struct worker *worker, const struct evaluation *evaluation)
 {
+    for (size_t i = 0; i < evaluation->n_gates && evaluation->is_fetching; i++) {
+        if (obstacle_of_gate(worker, &evaluation->gates[i]) != NULL) {
+            return false;
+        }
+    }
     return evaluation->is_fetching && obstacle_of(worker) == NULL;
 }
 
@@ -48,8 +99,7 @@ void layers_explain(struct worker *worker, const struct evaluation *evaluation, 
     for (size_t i = 0; i < evaluation->n_gates; i++) {
         const struct gate_outcome *gate = &evaluation->gates[i];
         json_t *view = json_array_get(json_object_get(document, "gates"), i);
-        const struct obstacle *obstacle =
-            strcmp(gate->code, STORAGE_CODE_FETCHING) == 0 ? obstacle_of(worker) : NULL;
+        const struct obstacle *obstacle = obstacle_of_gate(worker, gate);
 
         if (obstacle == NULL) {
             continue;

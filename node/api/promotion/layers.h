@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-/* What this node knows about a promotion's fetch from the bucket (promotion/evaluation/storage.h)
+/* What this node knows about the copies that a promotion waits for (promotion/evaluation/storage.h)
  * that the catalog does not: whether something stops it. Call from any worker. */
 
 struct evaluation;

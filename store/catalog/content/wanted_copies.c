@@ -421,6 +421,13 @@ bool catalog_is_reserved(struct catalog_txn *txn, struct bytes holder, const str
     return number_get(txn, TABLE_USERS_OF, table_key_view(&key)) > 0;
 }
 
+bool catalog_is_reserved_by_any(struct catalog_txn *txn, const struct digest *digest)
+{
+    struct table_key prefix = reserved_prefix(digest), key;
+
+    return table_first_key(table_cursor_under(txn, TABLE_USERS_OF, table_key_view(&prefix)), &key);
+}
+
 /* False: the holder has no reservation. */
 static bool first_reservation(struct catalog_txn *txn, struct bytes holder, struct table_key *key,
                               struct digest *digest)

@@ -43,6 +43,8 @@ void copies_end_reservations(struct catalog_txn *txn, struct bytes holder);
 /* Has the holder reserved this content, or any? */
 bool catalog_is_reserved(struct catalog_txn *txn, struct bytes holder, const struct digest *digest);
 bool catalog_has_reservations(struct catalog_txn *txn, struct bytes holder);
+/* Has any holder reserved this content? */
+bool catalog_is_reserved_by_any(struct catalog_txn *txn, const struct digest *digest);
 
 /* Is a recount unfinished? Until it is done, the leader proposes blob.copies; each one checks at
  * most COPIES_RECOUNT_MAX blobs. */

@@ -2,6 +2,7 @@
 for the scanner, and tags that are followed for years."""
 import contextlib
 import random
+import shutil
 
 import pytest
 
@@ -206,3 +207,31 @@ def test_a_remote_stage_takes_no_push_even_without_its_remote(nodes):
     assert answer.status in (200, 201), answer
     refused = nodes.put_manifest(1, "planned-hub/app", "1.0", b"{}")
     assert refused.status == 403 and "contains only images of a remote" in refused.error()[1], refused
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("marks, has_room", [({3: 2}, True), ({2: 0.9, 3: 0.9}, True), ({2: 2, 3: 2}, False)],
+                         ids=["one is full", "two have no room for a cache", "two are full"])
+def test_a_promotion_gets_its_second_copy_from_any_node_with_room(fresh_cluster, hub, marks, has_room):
+    """marks: the free_space_mark of some nodes, in multiples of their free space."""
+    cluster = fresh_cluster(extra="remote_networks: [127.0.0.1]\n")
+    remote, layers = Remote(cluster, hub, copies=1), [b"layer %d" % number for number in range(24)]
+    base = remote_pipeline(cluster, remote)
+    hub.push(APP, "2.0", layers)
+    body = {"pipeline": base, "to": "approved", "items": [{"repo": f"{remote.name}/{APP}", "tag": "2.0"}]}
+    fetched = cluster.call(1, "/api/v1/promotions", "POST", {**body, "dry_run": True, "wait": 20})
+    assert fetched.status == 200, fetched
+    cluster.wait_same_state()
+    for node, factor in marks.items():
+        with open(cluster.dir / f"node-{node}.yaml", "a", encoding="utf-8") as file:
+            file.write(f"free_space_mark: {int(shutil.disk_usage(cluster.dir).free * factor) >> 20}MiB\n")
+        cluster.kill(node)
+    cluster.start()
+    remote.put(copies=2)
+    answer = cluster.call(1, "/api/v1/promotions", "POST", {**body, "wait": 1})
+    assert answer.status in (200, 202), answer
+    path = f"/api/v1/promotions/{answer.json()['id']}"
+    if has_room:
+        wait_until(lambda: cluster.call(1, path).json()["state"] == "committed", 20, "the promotion")
+    else:
+        wait_until(lambda: "caisson gc run" in cluster.call(1, path).json()["summary"], 20, "the advice")
