@@ -109,6 +109,12 @@ def test_a_full_cache_fetches_a_new_layer_once(remote, sizes):
     assert all(is_cached(remote, layer) for layer in [*layers, old[-1]])
 
 
+def test_one_huge_layer_does_not_empty_the_cache(remote):
+    old = fill_cache(remote)
+    assert get(remote.cluster, 1, remote.layer(130 * MIB)) is True
+    assert "evicted" not in remote.cluster.logs(1000) and is_cached(remote, old[0])
+
+
 @pytest.mark.parametrize("limit, n", [("setting", 1), ("setting", 12), ("link", 18)])
 def test_a_slow_uplink_is_no_reason_to_ask_again(remote, monkeypatch, limit, n):
     if limit == "setting":
