@@ -111,7 +111,7 @@ def test_a_full_cache_fetches_a_new_layer_once(remote, sizes):
 
 def test_one_huge_layer_does_not_empty_the_cache(remote):
     old = fill_cache(remote)
-    assert get(remote.cluster, 1, remote.layer(130 * MIB)) is True
+    assert get(remote.cluster, 1, remote.layer(180 * MIB)) is True
     assert "evicted" not in remote.cluster.logs(1000) and is_cached(remote, old[0])
 
 
