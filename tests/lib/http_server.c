@@ -1,5 +1,8 @@
 #include "tests/lib/http_server.h"
 
+#include <errno.h>
+#include <string.h>
+
 void http_server_closed_cb(void *data)
 {
     struct http_server *server = data;
@@ -68,7 +71,9 @@ int http_client_open(const struct http_server *server)
     assert_true(fd >= 0);
     assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit), 0);
     assert_int_equal(setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit), 0);
-    assert_int_equal(connect(fd, (struct sockaddr *)&address, sizeof address), 0);
+    if (connect(fd, (struct sockaddr *)&address, sizeof address) != 0) {
+        fail_msg("cannot connect to port %u: %s", (unsigned)server->port, strerror(errno));
+    }
     return fd;
 }
 
