@@ -379,7 +379,8 @@ static bool moves_on(const struct blocking *http, const char *server, const stru
     return true;
 }
 
-/* Returns true, after a pause, if the node was too busy for a read that should be sent again. */
+/* Returns true, after a pause, if the node was too busy for a read that should be sent again.
+ * Somebody waits for the command, so the pauses are the node's own, and do not grow. */
 static bool waits_for_room(const struct blocking *http, const struct cli_call *call,
                            unsigned *tries)
 {

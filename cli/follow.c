@@ -24,7 +24,8 @@ static bool page_cb(void *data, const json_t *page)
 }
 
 /* Will it pass when the node, or the cluster, is back? Before a first answer, a broken connection
- * rather means a wrong address or certificate. 502 and 504 are a load balancer's. */
+ * rather means a wrong address or certificate. 502 and 504 are a load balancer's. Unlike
+ * retry_status_may_pass(), this leaves out a node's own errors, because the wait has no end. */
 static bool may_pass(const struct rounds *rounds, int code, const struct cli_reply *reply)
 {
     return code == CLI_OK ? reply->status == 429 || (reply->status >= 502 && reply->status <= 504)

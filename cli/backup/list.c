@@ -42,14 +42,10 @@ static const char *const list_usage =
 /* Damaged backups, and those of newer programs, are only reported. */
 static enum error gather(struct backup_store *store, json_t *list, int *code, struct reason *why)
 {
-    struct backup_store_batch batch = {.is_copy = false};
+    struct backup_store_batch batch;
     struct restore_points points;
-    enum error error = restore_points_list(store, &points, why);
+    enum error error = restore_points_list_abouts(store, &points, &batch, why);
 
-    if (error == OK && points.n > 0) {
-        error = restore_points_read_begin(store, &points, 0, points.n, RESTORE_POINT_ABOUT, &batch,
-                                          why);
-    }
     for (size_t i = 0; i < points.n && error == OK; i++) {
         json_t *about = NULL;
 

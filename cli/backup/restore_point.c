@@ -102,23 +102,32 @@ static void put_in_order(struct restore_points *points, const struct backup_stor
     }
 }
 
-enum error restore_points_list(struct backup_store *store, struct restore_points *out,
-                               struct reason *why)
+enum error restore_points_list_abouts(struct backup_store *store, struct restore_points *out,
+                                      struct backup_store_batch *abouts, struct reason *why)
 {
-    struct backup_store_batch batch;
     enum error error;
 
     *out = (struct restore_points){0};
+    *abouts = (struct backup_store_batch){.is_copy = false};
     error = backup_store_list(store, "moments", list_visit, out, why);
     if (error != OK || out->n == 0) {
         return error;
     }
     qsort(out->items, out->n, sizeof *out->items, compare_newest);
-    error = restore_points_read_begin(store, out, 0, out->n, RESTORE_POINT_ABOUT, &batch, why);
+    error = restore_points_read_begin(store, out, 0, out->n, RESTORE_POINT_ABOUT, abouts, why);
     if (error == OK) {
-        put_in_order(out, &batch);
-        backup_store_read_end(&batch);
+        put_in_order(out, abouts);
     }
+    return error;
+}
+
+enum error restore_points_list(struct backup_store *store, struct restore_points *out,
+                               struct reason *why)
+{
+    struct backup_store_batch abouts;
+    enum error error = restore_points_list_abouts(store, out, &abouts, why);
+
+    backup_store_read_end(&abouts);
     return error;
 }
 

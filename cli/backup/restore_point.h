@@ -49,7 +49,12 @@ struct restore_points {
 /* List the complete backups. Call restore_points_release() in any case. */
 enum error restore_points_list(struct backup_store *store, struct restore_points *out,
                                struct reason *why) MUST_USE;
-/* The same, but ERROR_NOT_FOUND if there is none. */
+/* The same, and keeps their descriptions for restore_point_about_in(). Also call
+ * backup_store_read_end() in any case. */
+enum error restore_points_list_abouts(struct backup_store *store, struct restore_points *out,
+                                      struct backup_store_batch *abouts,
+                                      struct reason *why) MUST_USE;
+/* Like restore_points_list(), but ERROR_NOT_FOUND if there is none. */
 enum error restore_points_list_some(struct backup_store *store, struct restore_points *out,
                                     struct reason *why) MUST_USE;
 void restore_points_release(struct restore_points *points);

@@ -8,6 +8,7 @@
 #include "cli/report.h"
 #include "node/core/peers/blocking.h"
 #include "node/core/peers/reply.h"
+#include "node/core/peers/retry.h"
 #include "node/core/peers/retry_after.h"
 #include "node/remotes/upstream/location.h"
 #include "node/remotes/upstream/reader.h"
@@ -132,6 +133,8 @@ struct blocking *endpoint_take(struct endpoint *endpoint, const char *path, bool
     return http;
 }
 
+/* An import runs for hours and unattended, so it outwaits a rate limit that cli/retry.h would
+ * report. */
 bool endpoint_pause(const struct blocking *http, unsigned *tries)
 {
     uint64_t wait_ms = (uint64_t)FIRST_WAIT_MS << (*tries < 8 ? *tries : 8);
@@ -267,9 +270,8 @@ static bool is_trouble(const struct endpoint_ask *ask, enum error error, long st
     if (ask->stream != NULL) {
         return false;
     }
-    return error == ERROR_UNAVAILABLE ||
-           (error == OK && (status == 429 ||
-                            (status >= 500 && status != 507 && !(status == 503 && ask->is_hasty))));
+    return error == ERROR_UNAVAILABLE || (error == OK && retry_status_may_pass((unsigned)status) &&
+                                          !(status == 503 && ask->is_hasty));
 }
 
 enum error endpoint_ask(struct endpoint *endpoint, const struct endpoint_ask *ask,
@@ -287,7 +289,7 @@ enum error endpoint_ask(struct endpoint *endpoint, const struct endpoint_ask *as
         is_again = is_trouble(ask, error, answer->status) && endpoint_pause(http, &tries);
         blocking_free(http);
     }
-    return error == OK && (answer->status >= 500 || answer->status == 429)
+    return error == OK && (answer->status >= 500 || retry_status_may_pass((unsigned)answer->status))
                ? endpoint_refused(endpoint, answer, "the request", why)
                : error;
 }
@@ -296,13 +298,13 @@ enum error endpoint_refused(const struct endpoint *endpoint, const struct endpoi
                             const char *what, struct reason *why)
 {
     char text[REPLY_LINE_MAX];
-    enum error error = answer->status == 401                            ? ERROR_UNAUTHORIZED
-                       : answer->status == 403                          ? ERROR_DENIED
-                       : answer->status == 404                          ? ERROR_NOT_FOUND
-                       : answer->status == 412 || answer->status == 409 ? ERROR_CONFLICT
-                       : answer->status == 507                          ? ERROR_FULL
-                       : answer->status == 429 || answer->status >= 500 ? ERROR_UNAVAILABLE
-                                                                        : ERROR_INVALID;
+    enum error error = answer->status == 401                             ? ERROR_UNAUTHORIZED
+                       : answer->status == 403                           ? ERROR_DENIED
+                       : answer->status == 404                           ? ERROR_NOT_FOUND
+                       : answer->status == 412 || answer->status == 409  ? ERROR_CONFLICT
+                       : answer->status == 507                           ? ERROR_FULL
+                       : retry_status_may_pass((unsigned)answer->status) ? ERROR_UNAVAILABLE
+                                                                         : ERROR_INVALID;
 
     reply_line(buffer_view(&answer->body), text);
     return fail(why, error, WHO " refuses %s (%ld)%s%s%s", what, answer->status,

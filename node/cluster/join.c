@@ -22,6 +22,7 @@
 #include "node/cluster/label_json.h"
 #include "node/core/control/command_tables.h"
 #include "node/core/peers/blocking.h"
+#include "node/core/peers/retry.h"
 #include "store/catalog/level.h"
 #include "store/catalog/member_labels.h"
 
@@ -50,9 +51,10 @@ static enum error refusal(long status, const json_t *body, struct reason *why)
 {
     const json_t *first = json_array_get(json_object_get(body, "errors"), 0);
     const char *message = json_member_string(first, "message");
-    enum error error = status >= 500 || status == 429   ? ERROR_UNAVAILABLE
-                       : status == 401 || status == 403 ? ERROR_DENIED
-                                                        : ERROR_INVALID;
+    /* If the disk of this peer is full (507), another one may still admit the node. */
+    enum error error = retry_status_may_pass((unsigned)status) || status == 507 ? ERROR_UNAVAILABLE
+                       : status == 401 || status == 403                         ? ERROR_DENIED
+                                                                                : ERROR_INVALID;
 
     return fail(why, error, "%s (%ld)", message == NULL ? "it refused" : message, status);
 }

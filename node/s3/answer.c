@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/controls.h"
 #include "base/memory.h"
+#include "node/core/peers/retry.h"
 #include "node/s3/xml.h"
 
 #include <ctype.h>
@@ -64,7 +65,8 @@ static enum s3_result classify(const struct s3_reply *reply, const char *code)
             return codes[i].result;
         }
     }
-    if (status < 300 || (status >= 500 && status != 501) || status == 408 || status == 429) {
+    /* A full bucket (507) is an outage, and no mistake in the settings. */
+    if (status < 300 || retry_status_may_pass(status) || status == 507) {
         return S3_UNAVAILABLE;
     }
     if (status == 404 || status == 416) {

@@ -2,6 +2,7 @@
 
 #include "base/controls.h"
 #include "base/json.h"
+#include "node/core/peers/retry.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -35,7 +36,8 @@ bool refusal_is_of_client(unsigned status, struct bytes code)
 
 enum failure_kind refusal_kind(unsigned status, struct bytes code)
 {
-    if (status >= 500 || status == 429 || status == 408 ||
+    /* Even a server error that lasts says nothing about the user or the settings. */
+    if (retry_status_may_pass(status) || status >= 500 ||
         bytes_equal_string(code, "temporarily_unavailable") ||
         bytes_equal_string(code, "server_error")) {
         return FAILURE_SILENT;
