@@ -54,6 +54,8 @@ def test_a_realm_is_the_address_that_the_client_used_or_none(cluster):
                 ({"Host": f"registry.example:{port}", **TLS}, f"https://registry.example:{port}"),
                 ({"Host": "r.example:8443", "X-Forwarded-Host": "R.example", **TLS}, "https://r.example:8443"),
                 ({"Host": "registry", "Forwarded": "host=registry;proto=https"}, "https://registry"),
+                ({"Host": "r.example:444", "X-Forwarded-Host": "r.example:444", **TLS}, "https://r.example:444"),
+                ({"Host": "registry:444", **TLS}, "https://registry:444"),
                 # Proxies that replace Host.
                 (TLS, None),
                 ({"Host": f"10.0.0.1:{port}", **TLS}, None),
