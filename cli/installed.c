@@ -51,7 +51,7 @@ void installed_data_state(const struct installed *node, struct data_state *out)
 }
 
 enum error installed_peek(const struct installed *node, const struct data_state *data_state,
-                          struct catalog_counts *out, struct reason *why)
+                          struct catalog_peek *peek, struct reason *why)
 {
     char directory[DATA_PATH_SIZE];
     /* Read before the catalog: the bootstrap file is removed once its commands are in the
@@ -61,9 +61,9 @@ enum error installed_peek(const struct installed *node, const struct data_state 
 
     data_path_join(node->config.data_dir, "meta", directory);
     service_user_enter(node->user);
-    error = catalog_peek(directory, data_state->is_running, out, why);
+    error = catalog_peek(directory, data_state->is_running, peek, why);
     service_user_leave();
-    if (error == OK && out->members == 0 && !is_new) {
+    if (error == OK && peek->members == 0 && !is_new) {
         error = fail(why, ERROR_UNAVAILABLE,
                      "the node in %s has not read its log yet, or has not reached its cluster: "
                      "start it, and try again when it is ready",
@@ -79,7 +79,7 @@ enum error installed_check_unused(const struct installed *node, const struct dat
     /* A node that was stopped while it replayed its log may have blobs that its catalog does not
      * list yet. */
     bool has_blobs = data_path_has_files(directory, "blobs");
-    struct catalog_counts counts;
+    struct catalog_peek counts = {0};
     enum error error;
 
     PRE(data_state_has_member(data_state));
@@ -101,6 +101,23 @@ enum error installed_check_unused(const struct installed *node, const struct dat
                 directory, counts.repositories, counts.repositories == 1 ? "y" : "ies",
                 counts.users, cli_plural((int64_t)counts.users), counts.members,
                 cli_plural((int64_t)counts.members));
+}
+
+enum error installed_check_untouched(const struct installed *node,
+                                     const struct data_state *data_state, struct reason *why)
+{
+    struct catalog_peek peek = {0};
+    enum error error = installed_check_unused(node, data_state, why);
+
+    if (error != OK || cluster_files_never_ran(node->config.data_dir)) {
+        return error;
+    }
+    error = installed_peek(node, data_state, &peek, why);
+    if (error == OK && !peek.is_untouched) {
+        return fail(why, ERROR_EXISTS, "the registry in %s has been changed by a client",
+                    node->config.data_dir);
+    }
+    return error;
 }
 
 /* --- the first password ----------------------------------------------------------------------- */

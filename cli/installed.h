@@ -4,7 +4,7 @@
 #include "base/error.h"
 #include "cli/service_user.h"
 #include "node/core/config.h"
-#include "store/catalog/catalog_read.h"
+#include "store/catalog/peek.h"
 
 #include <limits.h>
 #include <stdbool.h>
@@ -30,15 +30,19 @@ enum error installed_open(struct installed *node, const char *path, struct reaso
 
 /* Calls data_state_read() as the node's user. *out borrows from node. */
 void installed_data_state(const struct installed *node, struct data_state *out);
-/* Counts the content of the member's catalog (see catalog_peek()), whether the node runs or not.
+/* Calls catalog_peek() for the member, whether the node runs or not.
  * ERROR_UNAVAILABLE also if the catalog is empty although the registry is not new. */
 enum error installed_peek(const struct installed *node, const struct data_state *data_state,
-                          struct catalog_counts *out, struct reason *why) MUST_USE;
+                          struct catalog_peek *peek, struct reason *why) MUST_USE;
 /* Returns OK if the member is a registry as the package creates it, so that nothing is lost with
  * it. ERROR_EXISTS: it is in use, and why says what it has, without advice. Other errors mean that
  * this is not known. */
 enum error installed_check_unused(const struct installed *node, const struct data_state *data_state,
                                   struct reason *why) MUST_USE;
+/* The same, but any change by a client counts as use, even a setting or a new password. */
+enum error installed_check_untouched(const struct installed *node,
+                                     const struct data_state *data_state,
+                                     struct reason *why) MUST_USE;
 
 /* The path of the file with the first password of 'admin', which the package wrote. False: there is
  * none. */

@@ -122,6 +122,26 @@ static enum error set_addresses(struct draft *draft, const struct places *places
     return error == OK ? move(draft, "data_listen", config->data_listen, &listeners, why) : error;
 }
 
+static enum error set_peers(struct draft *draft, const struct config_places *peers,
+                            struct reason *why)
+{
+    struct buffer list;
+    enum error error;
+
+    buffer_init(&list, CONFIG_FILE_MAX);
+    for (unsigned i = 0; i < peers->n; i++) {
+        buffer_print(&list, "%s\"%s\"", i == 0 ? "[" : ", ", peers->items[i]);
+    }
+    buffer_append_string(&list, "]");
+    error = config_edit_set_list(&draft->text, "join", "peers", buffer_string(&list), why);
+    if (error != OK) {
+        reason_prefix(why, "%s: cannot set join.peers", draft->node->path);
+    }
+    draft->config.join_peers = *peers;
+    buffer_release(&list);
+    return error;
+}
+
 /* --- the certificate for clients -------------------------------------------------------------- */
 
 /* Is path the file with this name next to the configuration file? */
@@ -191,6 +211,21 @@ enum error installed_use_certificate(struct installed *node, const char *certifi
     return OK;
 }
 
+/* A copy that the node cannot read does not count. */
+static bool has_copy(const struct installed *node, const char *source, const char *name)
+{
+    struct buffer original, copy;
+    bool is_read = durable_read("", source, PEM_MAX, &original, NULL) == OK, is_same;
+
+    service_user_enter(node->user);
+    is_read = durable_read(node->folder, name, PEM_MAX, &copy, NULL) == OK && is_read;
+    service_user_leave();
+    is_same = is_read && bytes_equal(buffer_view(&original), buffer_view(&copy));
+    secret_release(&original);
+    secret_release(&copy);
+    return is_same;
+}
+
 /* Copy a file next to the configuration file, with the node's group. The copy is private until it
  * has that group. */
 static enum error copy_in(const struct installed *node, const char *source, const char *name,
@@ -255,6 +290,9 @@ static enum error draft_make(const struct installed *node, const struct installe
     if (error == OK && plan->name[0] != '\0' && !implies_name(&node->config, plan->name)) {
         error = set(draft, "name", plan->name, why);
     }
+    if (error == OK && plan->peers.n > 0) {
+        error = set_peers(draft, &plan->peers, why);
+    }
     if (error == OK && node->certificate != NULL && !config_has_tls(&node->config)) {
         error = set_certificate(draft, why);
     }
@@ -279,9 +317,13 @@ enum error installed_plan(const struct installed *node, struct installed_plan *p
     enum error error = draft_make(node, plan, &draft, why);
 
     plan->config = draft.config;
-    plan->changes_files = draft_differs(&draft) || node->certificate != NULL;
+    plan->changes_config = draft_differs(&draft);
+    plan->changes_certificate = node->certificate != NULL &&
+                                !(has_copy(node, node->certificate, CERTIFICATE_FILE) &&
+                                  has_copy(node, node->key, KEY_FILE));
     draft_release(&draft);
-    if (error == OK && plan->changes_files && access(node->folder, W_OK) != 0) {
+    if (error == OK && (plan->changes_config || plan->changes_certificate) &&
+        access(node->folder, W_OK) != 0) {
         error = fail(why, ERROR_DENIED, "this command changes %s: run it as root", node->path);
     }
     return error;
@@ -315,7 +357,7 @@ enum error installed_configure(const struct installed *node, const struct instal
     struct draft draft;
     enum error error = draft_make(node, plan, &draft, why);
 
-    if (error == OK && node->certificate != NULL) {
+    if (error == OK && plan->changes_certificate) {
         error = copy_in(node, node->certificate, CERTIFICATE_FILE, 0644, why);
         error = error != OK ? error : copy_in(node, node->key, KEY_FILE, 0640, why);
     }

@@ -16,18 +16,20 @@ struct node_identity;
 /* Addresses at old_host change to host. Loopback listeners are opened to the network, and
  * "open: true" then becomes "open: loopback". Other settings stay. */
 struct installed_plan {
-    char old_host[HOST_MAX]; /* May be "". */
-    char host[HOST_MAX];     /* Where clients and members reach the node. */
-    char name[64];           /* "": it stays. */
+    char old_host[HOST_MAX];    /* May be "". */
+    char host[HOST_MAX];        /* Where clients and members reach the node. */
+    char name[64];              /* "": it stays. */
+    struct config_places peers; /* For join.peers. If there are none, it stays. */
     /* The results of installed_plan(). */
     struct config config;
-    bool changes_files;
+    bool changes_config;      /* The node needs a restart. */
+    bool changes_certificate; /* A running node reloads it. */
 };
 
 /* Checks a certificate for clients and its key, and changes nothing yet. installed_configure() then
- * copies the two files next to the configuration file, and turns on TLS and metrics_login unless
- * TLS is on already. The paths are borrowed until then. ERROR_EXISTS: the configuration names
- * another source of certificates. Other errors: the files cannot be used. */
+ * copies the two files next to the configuration file if they differ, and turns on TLS and
+ * metrics_login unless TLS is on already. The paths are borrowed until then. ERROR_EXISTS: the
+ * configuration names another source of certificates. Other errors: the files cannot be used. */
 enum error installed_use_certificate(struct installed *node, const char *certificate,
                                      const char *key, struct reason *why) MUST_USE;
 /* Checks that installed_configure() could carry out the plan, and changes nothing. */

@@ -4,12 +4,19 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/durable.h"
+#include "base/plain_text.h"
+#include "base/tls/tls_context.h"
+#include "base/tls/tls_names.h"
 #include "cli/installed.h"
+#include "cli/installed_config.h"
 #include "cli/start_check.h"
 #include "node/cluster/data_path.h"
 #include "node/cluster/data_state.h"
+#include "node/core/client_tls.h"
+#include "node/core/config_tls.h"
 #include "node/core/local_url.h"
 #include "node/core/peers/blocking.h"
+#include "node/core/secret_file.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -23,6 +30,8 @@
 #define POLL_US    (100 * 1000)
 #define REQUEST_MS 3000
 #define ANSWER_MAX 1024
+#define CHECK_MS   5000
+#define PEM_MAX    (1u << 20)
 
 /* Run systemctl VERB caisson.service, which may block. */
 static enum error run_systemctl(const char *verb, const char *option, struct reason *why)
@@ -49,9 +58,18 @@ static enum error run_systemctl(const char *verb, const char *option, struct rea
 
 /* --- waiting ---------------------------------------------------------------------------------- */
 
+static bool has_sha256(struct bytes certificate, const uint8_t sha256[32])
+{
+    uint8_t own[32];
+    struct reason why;
+
+    return certificate.size > 0 && tls_certificate_sha256(certificate, own, &why) == OK &&
+           memcmp(own, sha256, sizeof own) == 0;
+}
+
 /* Returns ERROR_UNAVAILABLE with what the node waits for, or ERROR_TIMEOUT if it does not answer.
- * The request has no secret, so any certificate will do. */
-static enum error ask_ready(const char *server, struct reason *why)
+ * The request has no secret, so any certificate will do, unless its digest is given. */
+static enum error ask_ready(const char *server, const uint8_t *sha256, struct reason *why)
 {
     char url[LOCAL_URL_MAX + sizeof "/readyz"];
     struct blocking *http = blocking_new();
@@ -63,6 +81,7 @@ static enum error ask_ready(const char *server, struct reason *why)
     buffer_init(&answer, ANSWER_MAX);
     blocking_begin(http, &(struct blocking_request){.url = url,
                                                     .trusts_anybody = true,
+                                                    .wants_certificate = sha256 != NULL,
                                                     .is_direct = true,
                                                     .connect_ms = REQUEST_MS,
                                                     .timeout_ms = REQUEST_MS});
@@ -70,6 +89,9 @@ static enum error ask_ready(const char *server, struct reason *why)
     error = http->status == 200 ? OK
                                 : fail(why, http->status != 0 ? ERROR_UNAVAILABLE : ERROR_TIMEOUT,
                                        "%.*s", (int)strcspn(text, "\r\n"), text);
+    if (error == OK && sha256 != NULL && !has_sha256(blocking_certificate(http), sha256)) {
+        error = fail(why, ERROR_UNAVAILABLE, "it still serves its old certificate");
+    }
     buffer_release(&answer);
     blocking_free(http);
     return error;
@@ -89,21 +111,29 @@ static enum error check_not_excluded(const struct config *config, struct reason 
     return data_state_fail(&data_state, config->file, why);
 }
 
-enum error installed_wait_ready(const struct config *config, uint64_t ready_ms, struct reason *why)
+/* sha256 is as for ask_ready(). */
+static enum error wait_until_ready(const struct installed_change *change, const uint8_t *sha256,
+                                   struct reason *why)
 {
-    uint64_t end_ms = clock_monotonic_ms() + ready_ms;
+    const struct config *config = change->config;
+    uint64_t end_ms = clock_monotonic_ms() + change->ready_ms;
+    uint64_t check_ms = clock_monotonic_ms() + CHECK_MS;
     char server[LOCAL_URL_MAX];
     struct reason missing;
     enum error error = OK, answer;
 
     local_url(config, server);
-    while (error == OK && (answer = ask_ready(server, &missing)) != OK) {
+    while (error == OK && (answer = ask_ready(server, sha256, &missing)) != OK) {
         error = check_not_excluded(config, why);
+        if (error == OK && change->check != NULL && clock_monotonic_ms() >= check_ms) {
+            error = change->check(change->data, why);
+            check_ms = clock_monotonic_ms() + CHECK_MS;
+        }
         if (error == OK && clock_monotonic_ms() >= end_ms) {
             error = fail(why, answer,
                          "the service is not ready after %u s (%.200s); run journalctl -u caisson "
                          "to see why",
-                         (unsigned)(ready_ms / 1000), missing.text);
+                         (unsigned)(change->ready_ms / 1000), missing.text);
         }
         usleep(POLL_US);
     }
@@ -154,6 +184,31 @@ static enum error check_is_stopped(const struct installed *node, struct reason *
                                       node->config.data_dir);
 }
 
+/* Files that were copied by hand often belong to root alone. Those of the command get the right
+ * owner, and systemd provides credentials only while the service runs. */
+static enum error check_tls(const struct installed *node, struct reason *why)
+{
+    static const char credentials[] = "/run/credentials/";
+    const struct config *config = &node->config;
+    struct tls_context *context = NULL;
+    enum error error;
+
+    if (node->certificate != NULL || !config_has_tls(config) || config_has_acme(config) ||
+        strncmp(config->tls_key, credentials, sizeof credentials - 1) == 0 ||
+        strncmp(config->tls_certificate, credentials, sizeof credentials - 1) == 0) {
+        return OK;
+    }
+    service_user_enter(node->user);
+    error = client_tls_open(config, &context, why);
+    service_user_leave();
+    tls_context_release(context);
+    if (error != OK) {
+        reason_prefix(why, "nothing was changed, because the node, as user %u, could not start",
+                      (unsigned)node->user.uid);
+    }
+    return error == OK ? OK : ERROR_INVALID;
+}
+
 static enum error change_stopped(const struct installed *node, struct installed_change *change,
                                  struct reason *why)
 {
@@ -187,8 +242,9 @@ enum error installed_change(const struct installed *node, struct installed_chang
     enum error error, of_start;
 
     change->is_made = change->is_started = false;
-    if (!node->is_service) {
-        return change_stopped(node, change, why);
+    error = node->is_service ? check_tls(node, why) : change_stopped(node, change, why);
+    if (error != OK || !node->is_service) {
+        return error;
     }
     hold_signals(true);
     error = run_systemctl("stop", "--quiet", why);
@@ -198,8 +254,26 @@ enum error installed_change(const struct installed *node, struct installed_chang
     if (error != OK || of_start != OK) {
         return error != OK ? error : of_start;
     }
-    error = change->ready_ms > 0 ? installed_wait_ready(change->config, change->ready_ms, why)
-                                 : wait_until_active(why);
+    error = change->ready_ms > 0 ? wait_until_ready(change, NULL, why) : wait_until_active(why);
     change->is_started = error == OK;
     return error;
+}
+
+enum error installed_refresh(const struct installed *node, const struct installed_plan *plan,
+                             uint64_t ready_ms, struct reason *why)
+{
+    const struct installed_change change = {.config = &plan->config, .ready_ms = ready_ms};
+    struct buffer certificate;
+    uint8_t sha256[32];
+    enum error error;
+
+    PRE(!plan->changes_config);
+    if (!plan->changes_certificate) {
+        return node->is_service ? wait_until_ready(&change, NULL, why) : OK;
+    }
+    error = plain_text_read("", node->certificate, PEM_MAX, &certificate, why);
+    error = error != OK ? error : tls_certificate_sha256(buffer_view(&certificate), sha256, why);
+    secret_release(&certificate); /* The same file may hold the key. */
+    error = error != OK ? error : installed_configure(node, plan, why);
+    return error == OK ? wait_until_ready(&change, sha256, why) : error;
 }

@@ -8,7 +8,7 @@
 
 /* Changes the installed node (cli/installed.h) while its service is stopped:
  *
- *   stop --> check that the node can listen --> run --> start --> wait until it is ready
+ *   check its certificate --> stop --> check its ports --> run --> start --> wait until it is ready
  *
  * The service is also started again after a failure. Without systemd, the node must be stopped
  * already, and stays so. */
@@ -17,6 +17,7 @@
 
 struct config;
 struct installed;
+struct installed_plan;
 struct node_identity;
 
 struct installed_change {
@@ -29,6 +30,8 @@ struct installed_change {
      * change can be interrupted. */
     bool is_long;
     uint64_t ready_ms; /* How long to wait. With 0, it is enough that the process runs. */
+    /* Unless NULL, it is called every few seconds of that wait, and its error ends the wait. */
+    enum error (*check)(void *data, struct reason *why);
     /* The results. */
     bool is_made;    /* run has succeeded. */
     bool is_started; /* systemd runs the node. */
@@ -39,8 +42,9 @@ struct installed_change {
  */
 enum error installed_change(const struct installed *node, struct installed_change *change,
                             struct reason *why) MUST_USE;
-/* The last step alone, for a node that needs no change. */
-enum error installed_wait_ready(const struct config *config, uint64_t ready_ms,
-                                struct reason *why) MUST_USE;
+/* For a node that runs, and whose configuration stays: installs any new certificate without a
+ * restart, and waits until the node is ready and serves it. Errors are as above. */
+enum error installed_refresh(const struct installed *node, const struct installed_plan *plan,
+                             uint64_t ready_ms, struct reason *why) MUST_USE;
 
 #endif

@@ -53,13 +53,13 @@ static enum error check_vacant(const struct config *config, struct start_check *
 {
     const struct data_state *data_state = &check->data_state;
     struct config joining = *config;
-    enum error error = OK;
+    enum error error = config_check_vacant(config, why);
 
-    if (config->join_peers.n > 0) {
+    if (config_can_join(config)) {
         error = cluster_complete_config(
             &joining, data_state->has_identity ? &data_state->identity : NULL, why);
         error = error != OK || config->join_token[0] != '\0' ? error : check_secret(config, why);
-    } else if (!config->may_init) {
+    } else if (error == OK && !config->may_init) {
         error = refuse(config, check, why);
     }
     addresses_first(&joining, identity);
@@ -74,7 +74,7 @@ static void warn_of_other_name(const struct config *config, struct start_check *
     struct reason why;
 
     /* Only the name matters here, and a check must not wait for a name server. */
-    if (config->join_peers.n > 0 && config_set(&joining, "address", "127.0.0.1", &why) == OK &&
+    if (config_can_join(config) && config_set(&joining, "address", "127.0.0.1", &why) == OK &&
         (cluster_complete_config(&joining, NULL, &why) != OK || strcmp(joining.name, name) != 0)) {
         (void)fail(&check->warning, ERROR_INVALID,
                    "after the loss of its disk, this node would not join again as %s: add the line "

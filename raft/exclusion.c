@@ -29,8 +29,9 @@ static const struct {
     [EXCLUSION_DAMAGED] = {"log/damaged", "the log of this node is damaged"},
     [EXCLUSION_SHUT_OUT] = {"log/shut-out",
                             "this node is shut out: the other nodes have certificates that it does "
-                            "not trust, as after `caisson ca forget --force`, a restore or a "
-                            "recovery"},
+                            "not trust, as after `caisson ca forget --force` or a recovery"},
+    [EXCLUSION_STRANDED] = {"log/stranded", "this node is stranded: an unrelated cluster runs at "
+                                            "the addresses of the other nodes"},
 };
 
 static void path_of(const char *directory, const char *name, char path[PATH_MAX])
@@ -40,7 +41,7 @@ static void path_of(const char *directory, const char *name, char path[PATH_MAX]
 
 bool exclusion_is_provisional(enum exclusion kind)
 {
-    return kind == EXCLUSION_DAMAGED || kind == EXCLUSION_SHUT_OUT;
+    return kind == EXCLUSION_DAMAGED || kind == EXCLUSION_SHUT_OUT || kind == EXCLUSION_STRANDED;
 }
 
 static void read_finding(const char *path, enum exclusion kind, struct reason *finding)

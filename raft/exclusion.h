@@ -24,12 +24,14 @@ enum exclusion {
     EXCLUSION_CLONED,  /* Another process runs as this member. */
     /* Its log lacks entries that it had acknowledged, or has again given another state. */
     EXCLUSION_REVERTED,
-    /* The last two are provisional: each start examines their causes again, and stops or finds no
+    /* The last three are provisional: each start examines their causes again, and stops or finds no
      * quorum while a cause lasts. They are stored for the commands that do not start the member. */
     EXCLUSION_DAMAGED, /* Its log cannot be read, or gives another state than the majority's. */
-    /* The others have certificates that it does not trust. Such a certificate proves nothing, so
-     * it must not be able to stop a member for good. */
+    /* Its cluster has gone on with certificates that it does not trust. A stranger can claim that,
+     * so it must not be able to stop a member for good. */
     EXCLUSION_SHUT_OUT,
+    /* An unrelated cluster runs at the addresses of the others. It may have the only copy. */
+    EXCLUSION_STRANDED,
     EXCLUSION_N,
 };
 

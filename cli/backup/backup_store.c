@@ -5,6 +5,7 @@
 #include "base/durable.h"
 #include "base/error.h"
 #include "base/memory.h"
+#include "base/text/shell_word.h"
 #include "cli/backup/rclone.h"
 #include "cli/backup/scratch.h"
 #include "cli/report.h"
@@ -268,6 +269,23 @@ static enum error write_mark(struct backup_store *store, struct reason *why)
     return backup_store_keep(store, &draft, MARK_FILE, why);
 }
 
+/* On a new machine, the user that wrote the backups may have another number. */
+static void explain_owner(const struct backup_store *store, struct reason *why)
+{
+    const struct reason failure = *why;
+    char path[PATH_MAX];
+    struct stat drafts;
+
+    join_path(store, DRAFTS, path);
+    if (stat(path, &drafts) == 0 && drafts.st_uid != geteuid() &&
+        faccessat(AT_FDCWD, path, W_OK, AT_EACCESS) != 0 && errno == EACCES) {
+        (void)fail(why, ERROR_DENIED,
+                   "%.200s. The earlier backups belong to user %u: as root, run `chown -R %u %s`",
+                   failure.text, (unsigned)drafts.st_uid, (unsigned)geteuid(),
+                   SHELL_WORD(store->root));
+    }
+}
+
 enum error backup_store_begin(const char *location, struct backup_store **out, struct reason *why)
 {
     struct backup_store *store;
@@ -280,6 +298,9 @@ enum error backup_store_begin(const char *location, struct backup_store **out, s
         error = durable_make_directory(store->root, why);
         error = error != OK ? error : check_directory(store, why);
         error = error != OK ? error : lock_drafts(store, why);
+        if (error != OK) {
+            explain_owner(store, why);
+        }
     } else {
         rclone_prepare(store->remote);
     }

@@ -2,35 +2,26 @@
 #include "base/address.h"
 #include "base/error.h"
 #include "base/memory.h"
-#include "base/resolver.h"
 #include "base/text/shell_word.h"
 #include "cli/certificate_options.h"
 #include "cli/cli.h"
 #include "cli/cluster/label_options.h"
 #include "cli/cluster/local_change.h"
+#include "cli/cluster/relocation.h"
 #include "cli/input.h"
-#include "cli/installed.h"
 #include "cli/installed_config.h"
-#include "cli/installed_service.h"
 #include "cli/output.h"
 #include "cli/place.h"
 #include "cli/report.h"
 #include "node/cluster/data_state.h"
 #include "node/cluster/files.h"
-#include "node/cluster/label_json.h"
-#include "node/cluster/member_probe.h"
 #include "node/core/config.h"
-#include "node/core/own_address.h"
-#include "node/serve/addresses.h"
-#include "node/serve/identity.h"
 #include "store/catalog/member_labels.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define REPEAT "repeat this command with the right --address"
 
 /* `caisson cluster init`: creates the first node of a cluster in its own data directory, or makes
  * the installed node reachable for others. `caisson node move`: gives the installed node a new
@@ -40,6 +31,7 @@ static struct {
     struct cli_place place;
     struct cli_labels labels;
     struct cli_certificate tls;
+    struct cli_list peers;
     const char *password_file, *ttl, *address, *config;
 } given;
 
@@ -61,9 +53,13 @@ static const char *const init_usage =
     "  --votes yes              the first node always votes\n"
     "\n"
     "The first form lets other nodes join the registry that is installed on this\n"
-    "machine, and keeps its content. It restarts the service, waits until it is\n"
-    "ready, and prints the command to run on the other machines. To correct the\n"
-    "address, repeat it.\n"
+    "machine. A registry that has been used is kept. An unused one gets a new cluster\n"
+    "ID, new keys and a new admin password, because it may come from a machine image.\n"
+    "The command restarts the service, waits until it is ready, and prints the\n"
+    "command to run on the other machines. To correct the address, repeat it.\n"
+    "\n"
+    "Repeating either form with the same values changes nothing, and \"changed\" in\n"
+    "its JSON is false. A new certificate is installed without a restart.\n"
     "\n"
     "  --config FILE            the configuration file of the installed node (default\n"
     "                           /etc/caisson/caisson.yaml)\n"
@@ -92,10 +88,12 @@ static const char *const init_usage =
     "  caisson cluster init --data-dir /srv/caisson --name node-1 --address 10.0.0.1\n";
 
 static const char *const move_usage =
-    "Usage: caisson node move [--address HOST] [--config FILE]\n"
+    "Usage: caisson node move [--address HOST] [--peer ADDRESS]... [--config FILE]\n"
     "\n"
     "  --address HOST    the new host name or IP address of this machine (default:\n"
     "                    its only address)\n"
+    "  --peer ADDRESS    the new data address of another node, as HOST:PORT (usually\n"
+    "                    port 5200); repeatable. It replaces join.peers\n"
     "  --config FILE     the configuration file of the installed node (default\n"
     "                    /etc/caisson/caisson.yaml)\n"
     "\n"
@@ -103,13 +101,14 @@ static const char *const move_usage =
     "changed. It restarts the service, and the node keeps its content and announces\n"
     "its new address to the other nodes.\n"
     "\n"
-    "Move one node at a time, because a moved node looks for the others at their old\n"
-    "addresses. Wait until `caisson status` reports no problems before you move the\n"
+    "If several machines have new addresses at once, name the others with --peer.\n"
+    "Otherwise, wait until `caisson status` reports no problems before you move the\n"
     "next node. If you use a host name, later changes of the IP address do not\n"
     "require this command.\n"
     "\n"
-    "Example:\n"
-    "  caisson node move --address 10.0.0.12\n";
+    "Examples:\n"
+    "  caisson node move --address 10.0.0.12\n"
+    "  caisson node move --peer 10.0.1.2:5200 --peer 10.0.1.3:5200\n";
 
 /* --- a new cluster ---------------------------------------------------------------------------- */
 
@@ -142,7 +141,8 @@ static void print_join(const struct cluster_init *init)
 static void print_init(const struct cluster_init *init)
 {
     if (cli_node_print_for_scripts(&init->files.identity,
-                                   json_pack("{s:s, s:s*}", "token", init->token, "password",
+                                   json_pack("{s:b, s:s, s:s*}", "changed", true, "token",
+                                             init->token, "password",
                                              init->password[0] != '\0' ? init->password : NULL))) {
         if (!cli_wants_data() && init->password[0] != '\0') { /* Nobody could log in without it. */
             cli_note("admin password (shown only once): %s", init->password);
@@ -174,12 +174,37 @@ static bool is_correction(const struct cluster_files *files)
             strcmp(old.data_address, new->data_address) != 0);
 }
 
+/* Does the directory have a usable member with the name and the addresses of files? */
+static bool is_repeated(const struct cluster_files *files, struct data_state *present)
+{
+    const struct node_identity *new = &files->identity, *old = &present->identity;
+
+    data_state_read(files->directory, present);
+    return present->kind == DATA_MEMBER && strcmp(old->name, new->name) == 0 &&
+           strcmp(old->raft_address, new->raft_address) == 0 &&
+           strcmp(old->data_address, new->data_address) == 0 &&
+           strcmp(old->client_address, new->client_address) == 0;
+}
+
+static int print_repeated(const struct node_identity *identity, bool is_dry_run)
+{
+    if (is_dry_run) {
+        return cli_show_same_node(identity->name, &(struct installed_plan){0});
+    }
+    if (!cli_node_print_for_scripts(identity, json_pack("{s:b}", "changed", false))) {
+        cli_line("%s is already a node of cluster %s. Nothing was changed, including its admin "
+                 "password, site, zone and weight. To add a node, run `caisson join-token create`.",
+                 identity->name, identity->cluster);
+    }
+    return CLI_OK;
+}
+
 static int make_cluster(struct cluster_init *init, struct reason *why)
 {
     enum error error = cluster_init(init, why);
 
     if (error == OK) {
-        cli_place_note_forwarding(&init->files.identity, REPEAT);
+        cli_place_note_forwarding(&init->files.identity, REPEAT_WITH_ADDRESS);
         cli_place_warn_of_ports(&init->files);
         print_init(init);
     }
@@ -189,273 +214,36 @@ static int make_cluster(struct cluster_init *init, struct reason *why)
 
 /* --- the installed node ----------------------------------------------------------------------- */
 
-struct relocation {
-    struct installed node;
-    struct data_state data_state;
-    struct installed_plan plan;
-    struct cluster_init init; /* Its files describe the node after the change. It gets the token. */
-    bool is_move;             /* Create no token. */
-    bool is_dry_run;
-};
-
-/* `cluster init` is only for a single node: in a larger cluster, the other members know its
- * address, and `join-token create` creates tokens. */
-static enum error check_is_alone(const struct relocation *relocation, struct reason *why)
+static int run_installed(struct relocation_request *request)
 {
-    struct catalog_counts counts;
-    enum error error;
-
-    /* It was alone when it got these commands, and has not worked since. */
-    if (cluster_files_has_bootstrap(relocation->data_state.directory)) {
-        return OK;
-    }
-    error = installed_peek(&relocation->node, &relocation->data_state, &counts, why);
-    if (error == OK && counts.members > 1) {
-        error = fail(why, ERROR_EXISTS,
-                     "this cluster already has %" PRIu64
-                     " nodes; to add another, create a token with `caisson join-token create`",
-                     counts.members);
-    }
-    return error;
-}
-
-static enum error check_directory(struct relocation *relocation, struct reason *why)
-{
-    struct data_state *data_state = &relocation->data_state;
-
-    installed_data_state(&relocation->node, data_state);
-    if (data_state->kind == DATA_MEMBER) {
-        member_probe_if_moved(data_state);
-    }
-    if (data_state->kind == DATA_MEMBER) {
-        return relocation->is_move ? OK : check_is_alone(relocation, why);
-    }
-    return data_state->kind == DATA_EMPTY && !relocation->is_move
-               ? OK
-               : data_state_fail(data_state, relocation->node.config.file, why);
-}
-
-/* The host of the node, unless given. By default, a name stays; `node move` and a node on a
- * loopback address take the machine's only address; other addresses stay. */
-static enum error find_host(struct relocation *relocation, struct reason *why)
-{
-    const char *old =
-        relocation->data_state.has_identity ? relocation->data_state.identity.raft_address : NULL;
-    struct installed_plan *plan = &relocation->plan;
-
-    if (old != NULL) {
-        address_host(old, plan->old_host);
-    }
-    if (plan->host[0] != '\0') {
-        return OK;
-    }
-    if (old == NULL || address_is_loopback(old) || (relocation->is_move && !address_is_name(old))) {
-        return own_address_only(plan->host, why);
-    }
-    memcpy(plan->host, plan->old_host, sizeof plan->host);
-    return OK;
-}
-
-/* The address to listen on: the configured one, or else one that fits the new host. */
-static void listen_at(const char *host, const char *configured, const char *old,
-                      char out[ADDRESS_MAX])
-{
-    if (configured[0] != '\0') {
-        snprintf(out, ADDRESS_MAX, "%s", configured);
-    } else {
-        address_at(address_listen_host(host), old, out);
-    }
-}
-
-static enum error plan_move(struct relocation *relocation, struct reason *why)
-{
-    const struct node_identity *old = &relocation->data_state.identity;
-    struct cluster_files *files = &relocation->init.files;
-    struct node_identity *new = &files->identity;
-    struct installed_plan *plan = &relocation->plan;
-    enum error error;
-
-    memcpy(plan->name, old->name, sizeof plan->name);
-    error = installed_plan(&relocation->node, plan, why);
-    *new = *old;
-    address_at(plan->host, old->raft_address, new->raft_address);
-    address_at(plan->host, old->data_address, new->data_address);
-    address_at(plan->host, old->client_address, new->client_address);
-    addresses_keep_number(old->raft_address, new);
-    snprintf(new->listen, sizeof new->listen, "%s", plan->config.listen);
-    listen_at(plan->host, plan->config.raft_listen, old->raft_address, new->raft_listen);
-    listen_at(plan->host, plan->config.data_listen, old->data_address, new->data_listen);
-    return error != OK || relocation->is_move ? error
-                                              : config_labels(&plan->config, &files->labels, why);
-}
-
-static enum error make_plan(struct relocation *relocation, struct reason *why)
-{
-    struct installed *node = &relocation->node;
-    struct cluster_files *files = &relocation->init.files;
-    enum error error = check_directory(relocation, why);
-
-    cluster_files_init(files);
-    error = error != OK ? error : cluster_check_name(&node->config, &relocation->data_state, why);
-    error = error != OK ? error : find_host(relocation, why);
-    error = error != OK ? error
-                        : cli_certificate_use(&given.tls, node, relocation->is_dry_run, why);
-    if (error == OK) {
-        error = relocation->data_state.kind == DATA_EMPTY
-                    ? installed_plan_member(node, NULL, &relocation->plan, files, why)
-                    : plan_move(relocation, why);
-    }
-    return error == OK ? cli_labels_read(&given.labels, &files->labels, why) : error;
-}
-
-/* Add the token first: with a new address but no token, the user could not continue. Change the
- * identity last: it tells which addresses in the configuration are outdated. After a crash between
- * two steps, the next attempt completes the rest. */
-static enum error move(void *data, struct reason *why)
-{
-    struct relocation *relocation = data;
-    struct cluster_init *init = &relocation->init;
-    const struct installed *node = &relocation->node;
-    struct cluster_files files;
-    enum error error;
-
-    service_user_enter(node->user);
-    error = cluster_files_open(node->config.data_dir, &files, why);
-    if (error == OK && !relocation->is_move) {
-        files.labels = init->files.labels;
-        error = cluster_add_labels(&files, why);
-        error = error != OK ? error
-                            : cluster_add_token(&files, init->token_ttl_ms, init->token, why);
-    }
-    service_user_leave();
-    error = error != OK ? error : installed_configure(node, &relocation->plan, why);
-    files.identity = init->files.identity;
-    service_user_enter(node->user);
-    error = error != OK ? error : cluster_files_move(&files, why);
-    service_user_leave();
-    cluster_files_release(&files);
-    return error;
-}
-
-static enum error create(void *data, struct reason *why)
-{
-    struct relocation *relocation = data;
-    struct cluster_init *init = &relocation->init;
-    const struct installed *node = &relocation->node;
-    enum error error;
-
-    service_user_enter(node->user);
-    error = cluster_init(init, why);
-    service_user_leave();
-    cluster_files_release(&init->files);
-    error = error != OK ? error : installed_password_write(node, init->password, why);
-    memory_wipe(init->password, sizeof init->password);
-    return error == OK ? installed_configure(node, &relocation->plan, why) : error;
-}
-
-static void print_relocation(const struct relocation *relocation, bool is_started)
-{
-    const struct node_identity *identity = &relocation->init.files.identity;
-    char password[PATH_MAX], resolved[RESOLVED_MAX];
-    struct reason why;
-
-    cli_place_note_forwarding(identity, REPEAT);
-    if (address_is_name(identity->data_address) &&
-        resolver_wait(identity->data_address, resolved, &why) != OK) {
-        cli_note("warning: %s. If the name is mistyped, " REPEAT ".", why.text);
-    }
-    if (cli_node_print_for_scripts(
-            identity, json_pack("{s:b, s:s*}", "started", is_started, "token",
-                                relocation->is_move ? NULL : relocation->init.token))) {
-        return;
-    }
-    printf("%s is reachable at %s. %s\n", identity->name, relocation->plan.host,
-           relocation->data_state.kind == DATA_EMPTY ? "It has a new, empty registry."
-                                                     : "Its content was kept.");
-    if (!is_started) {
-        printf("Start it:\n\n    caisson serve --config %s\n\n", SHELL_WORD(relocation->node.path));
-    }
-    if (relocation->is_move) {
-        return;
-    }
-    printf("On each additional machine, install Caisson%s and run:\n\n    caisson cluster join "
-           "--peer %s --token %s",
-           given.tls.certificate != NULL ? ", copy the certificate and its key," : "",
-           SHELL_WORD(identity->data_address), relocation->init.token);
-    cli_certificate_print(&given.tls);
-    printf("\n\n");
-    if (installed_password(&relocation->node, password)) {
-        printf("Clients on other machines log in as 'admin'; the password is in %s.\n", password);
-    }
-}
-
-static int show_relocation(const struct relocation *relocation)
-{
-    const struct cluster_files *files = &relocation->init.files;
-    json_t *after;
-
-    if (relocation->data_state.kind == DATA_EMPTY) {
-        return cli_show_new_node(files);
-    }
-    after = json_pack("{s:s, s:s*}", "host", relocation->plan.host, "join-token",
-                      relocation->is_move ? NULL : "(new)");
-    json_object_update_new(after, label_change_json(&files->labels));
-    return cli_show_local_dry_run("node", files->identity.name,
-                                  json_pack("{s:s}", "host", relocation->plan.old_host), after);
-}
-
-/* A node is ready only when the cluster has its new token. A move may be what a cluster without a
- * quorum needs, so it does not wait for that. */
-static int relocate(struct relocation *relocation)
-{
-    struct installed_change change = {.config = &relocation->plan.config,
-                                      .identity = &relocation->init.files.identity,
-                                      .run = relocation->data_state.kind == DATA_EMPTY ? create
-                                                                                       : move,
-                                      .data = relocation,
-                                      .ready_ms = relocation->is_move ? 0 : INSTALLED_READY_MS};
-    struct reason why = {""};
-    enum error error = installed_change(&relocation->node, &change, &why);
-
-    if (error != OK) {
-        return cli_fail_with(error, &why);
-    }
-    print_relocation(relocation, change.is_started);
-    return CLI_OK;
-}
-
-static int run_installed(struct relocation *relocation)
-{
-    struct reason why = {""};
-    enum error error;
-
-    if (given.address != NULL &&
-        own_address_parse(given.address, relocation->plan.host, &why) != OK) {
-        return cli_fail(CLI_USAGE, "%s", why.text);
-    }
-    error = installed_open(&relocation->node, given.config, &why);
-    if (error == ERROR_NOT_FOUND && given.config == NULL) {
-        return cli_fail(CLI_USAGE, "no node is installed here (%s)%s", why.text,
-                        relocation->is_move ? "" : ": --data-dir and --name are required");
-    }
-    error = error != OK ? error : make_plan(relocation, &why);
-    if (error != OK) {
-        return cli_fail_with(error, &why);
-    }
-    return relocation->is_dry_run ? show_relocation(relocation) : relocate(relocation);
+    request->config_file = given.config;
+    request->address = given.address;
+    request->labels = &given.labels;
+    request->tls = &given.tls;
+    return relocation_run(request);
 }
 
 static const struct cli_option move_options[] = {
     CLI_OPTION("--address", given.address),
+    CLI_OPTION("--peer", given.peers),
     CLI_OPTION("--config", given.config),
     {0},
 };
 
 static int run_move(const struct cli_args *args)
 {
-    struct relocation relocation = {.is_move = true, .is_dry_run = args->is_dry_run};
+    struct relocation_request request = {.is_move = true, .is_dry_run = args->is_dry_run};
+    struct reason why = {""};
+    struct config checked;
 
-    return run_installed(&relocation);
+    config_init(&checked);
+    for (size_t i = 0; i < given.peers.n; i++) {
+        if (config_set(&checked, "join.peers", given.peers.items[i], &why) != OK) {
+            return cli_fail(CLI_USAGE, "%s", why.text);
+        }
+    }
+    request.peers = checked.join_peers;
+    return run_installed(&request);
 }
 
 /* --- the command ------------------------------------------------------------------------------ */
@@ -465,6 +253,7 @@ static int run_new(const struct cli_place *place, const char *password_file, con
 {
     struct cluster_init init = {0};
     struct reason why = {""};
+    struct data_state present;
     char *password = NULL;
     int code;
 
@@ -472,6 +261,9 @@ static int run_new(const struct cli_place *place, const char *password_file, con
         cli_labels_read(&given.labels, &init.files.labels, &why) != OK ||
         cli_parse_duration(ttl == NULL ? "24h" : ttl, &init.token_ttl_ms, &why) != OK) {
         return cli_fail(CLI_USAGE, "%s", why.text);
+    }
+    if (is_repeated(&init.files, &present)) {
+        return print_repeated(&present.identity, is_dry_run);
     }
     if (password_file != NULL) {
         password = cli_read_new_password(password_file);
@@ -503,7 +295,7 @@ static const struct cli_option init_options[] = {
 
 static int run_init(const struct cli_args *args)
 {
-    struct relocation relocation = {.is_dry_run = args->is_dry_run};
+    struct relocation_request request = {.is_dry_run = args->is_dry_run};
     bool is_installed = given.password_file == NULL && cli_place_is_empty(&given.place);
     struct label_change labels = {.votes = VOTES_KEEP};
     struct reason why = {""};
@@ -519,9 +311,9 @@ static int run_init(const struct cli_args *args)
                                    "`caisson node update` when other nodes have joined");
     }
     if (is_installed) {
-        return cli_parse_duration(given.ttl == NULL ? "24h" : given.ttl,
-                                  &relocation.init.token_ttl_ms, &why) == OK
-                   ? run_installed(&relocation)
+        return cli_parse_duration(given.ttl == NULL ? "24h" : given.ttl, &request.token_ttl_ms,
+                                  &why) == OK
+                   ? run_installed(&request)
                    : cli_fail(CLI_USAGE, "%s", why.text);
     }
     if (given.config != NULL) {

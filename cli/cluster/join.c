@@ -16,10 +16,10 @@
 #include "cli/installed_config.h"
 #include "cli/installed_service.h"
 #include "cli/place.h"
-#include "cli/preview.h"
 #include "cli/report.h"
 #include "cli/service_user.h"
 #include "node/cluster/files.h"
+#include "node/cluster/member_probe.h"
 #include "node/core/config.h"
 #include "raft/disk/numbers.h"
 #include "store/catalog/member_labels.h"
@@ -82,7 +82,9 @@ static const char *const join_usage =
     "\n"
     "The first form joins the node that is installed on this machine to the cluster,\n"
     "restarts the service, and waits until it is ready. Its registry must be unused,\n"
-    "with no content and no users other than 'admin'. Repeating a join is harmless.\n"
+    "with no content and no users other than 'admin'. Repeating a join changes\n"
+    "nothing, and \"changed\" in its JSON is false. A new certificate is installed\n"
+    "without a restart.\n"
     "\n"
     "  --config FILE          the configuration file of the installed node (default\n"
     "                         /etc/caisson/caisson.yaml)\n"
@@ -178,10 +180,8 @@ static enum error save_last_changes(struct join_request *request, struct reason 
         cli_note("the last changes of this node are not saved: %s", failure.text);
         return OK;
     }
-    return fail(why, error,
-                "%.300s. To join anyway, as after a restore, add --force. Images that only this "
-                "node has are then lost",
-                failure.text);
+    resident_describe_unrelated(&request->resident, failure.text, why);
+    return error;
 }
 
 /* Runs as the node's user. */
@@ -245,6 +245,28 @@ static enum error change_installed(void *data, struct reason *why)
     return error;
 }
 
+/* A new member is replaced without notice if another machine joins under its name before it has
+ * reached the cluster. */
+static enum error check_not_replaced(void *data, struct reason *why)
+{
+    const struct join_request *request = data;
+    struct data_state data_state = {.directory = request->node->config.data_dir,
+                                    .kind = DATA_MEMBER,
+                                    .is_running = true,
+                                    .identity = request->files.identity};
+    bool is_working;
+
+    if (member_probe(&data_state, request->join.peers, request->join.n_peers, &is_working, why) !=
+            OK ||
+        data_state.kind != DATA_DELETED) {
+        return OK;
+    }
+    return fail(why, ERROR_EXISTS,
+                "%s was removed right after it joined, probably because another machine has joined "
+                "under the same name. Repeat this command with --keep-content and another --name",
+                data_state.identity.name);
+}
+
 static void print_result(const struct join_request *request, json_t *more_taken)
 {
     const struct node_identity *identity = &request->files.identity;
@@ -293,14 +315,15 @@ static int join_installed(struct join_request *request, struct reason *why)
         .config = &request->plan.config,
         .identity = &request->files.identity,
         .run = change_installed,
+        .check = check_not_replaced,
         .data = request,
         .ready_ms = timeout_ms > INSTALLED_READY_MS ? timeout_ms : INSTALLED_READY_MS};
     enum error error;
 
-    if (request->fate == RESIDENT_STAYS && request->resident.is_working &&
-        !request->plan.changes_files) {
+    if (request->fate == RESIDENT_STAYS && request->resident.data_state.is_running &&
+        !request->plan.changes_config) {
         request->files.identity = request->resident.data_state.identity;
-        error = node->is_service ? installed_wait_ready(change.config, change.ready_ms, why) : OK;
+        error = installed_refresh(node, &request->plan, change.ready_ms, why);
     } else {
         error = installed_change(node, &change, why);
     }
@@ -315,7 +338,10 @@ static int join_installed(struct join_request *request, struct reason *why)
     if (error != OK) {
         return cli_fail_with(error, why);
     }
-    print_result(request, json_pack("{s:b}", "started", node->is_service));
+    print_result(request,
+                 json_pack("{s:b, s:b}", "started", node->is_service, "changed",
+                           request->fate != RESIDENT_STAYS || change.is_started ||
+                               request->plan.changes_config || request->plan.changes_certificate));
     return CLI_OK;
 }
 
@@ -332,7 +358,7 @@ static int join_in_directory(struct join_request *request, struct reason *why)
     if (error != OK) {
         return cli_fail_with(error, why);
     }
-    print_result(request, NULL);
+    print_result(request, json_pack("{s:b}", "changed", request->fate != RESIDENT_STAYS));
     return CLI_OK;
 }
 
@@ -341,13 +367,10 @@ static int show_dry_run(struct join_request *request, struct reason *why)
     enum error error = OK;
 
     if (request->fate == RESIDENT_STAYS) {
-        json_t *changes = json_array();
+        const char *name = request->resident.data_state.identity.name;
 
-        cli_note("%s is already a node of this cluster",
-                 request->resident.data_state.identity.name);
-        cli_preview_print(changes);
-        json_decref(changes);
-        return CLI_OK;
+        cli_note("%s is already a node of this cluster", name);
+        return cli_show_same_node(name, &request->plan);
     }
     if (request->fate == RESIDENT_FORKED && request->node != NULL &&
         request->resident.data_state.is_running) {

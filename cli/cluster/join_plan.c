@@ -11,6 +11,7 @@
 #include "node/cluster/data_path.h"
 #include "node/cluster/discovery.h"
 #include "node/cluster/join_token.h"
+#include "node/cluster/kinship.h"
 #include "node/cluster/member_probe.h"
 
 #include <string.h>
@@ -59,6 +60,15 @@ static enum error discover_cluster(struct join_request *request, struct reason *
     return request->cluster[0] != '\0' ? OK : ERROR_UNAVAILABLE;
 }
 
+static bool is_from_elsewhere(const struct node_identity *identity)
+{
+    struct utsname machine;
+
+    CHECK(uname(&machine) == 0);
+    return strcmp(identity->name, machine.nodename) != 0 && identity->data_listen[0] != '\0' &&
+           !own_address_is_local(identity->data_listen);
+}
+
 static void ask_about_member(struct join_request *request)
 {
     struct resident *resident = &request->resident;
@@ -71,9 +81,36 @@ static void ask_about_member(struct join_request *request)
     if (request->is_dry_run) {
         resident->doubt = OK;
     }
+    resident->is_from_elsewhere = request->node != NULL && !resident->is_working &&
+                                  is_from_elsewhere(&usable.identity);
     /* Machines from one image have copies of the package's registry. */
     resident->is_unused = resident->data_state.kind == DATA_CLONED && request->node != NULL &&
                           installed_check_unused(request->node, &usable, &use) == OK;
+}
+
+static void ask_about_stranger(struct join_request *request)
+{
+    struct resident *resident = &request->resident;
+    const struct data_state *data_state = &resident->data_state;
+    struct catalog_peek peek = {0};
+    struct reason why;
+
+    resident->doubt = request->node != NULL
+                          ? installed_check_unused(request->node, data_state, &resident->doubt_why)
+                          : fail(&resident->doubt_why, ERROR_EXISTS,
+                                 "%s already contains a node of another cluster",
+                                 data_state->directory);
+    resident->is_unused = resident->doubt == OK;
+    if (resident->is_unused || resident->is_forced) {
+        return;
+    }
+    resident->is_alone = request->node != NULL && data_state->kind == DATA_MEMBER &&
+                         installed_peek(request->node, data_state, &peek, &why) == OK &&
+                         peek.members <= 1;
+    resident->has_successor = !resident->keeps_content &&
+                              kinship_ask(data_state->directory, data_state->identity.cluster,
+                                          request->join.peers, request->join.n_peers,
+                                          NULL) == KINSHIP_SUCCESSOR;
 }
 
 /* Without node.json, the member's certificate may still name its cluster. */
@@ -139,12 +176,7 @@ enum error join_plan_examine(struct join_request *request, struct reason *why)
     if (resident->is_ours && data_state->kind == DATA_MEMBER) {
         ask_about_member(request);
     } else if (!resident->is_ours) {
-        resident->doubt =
-            request->node != NULL
-                ? installed_check_unused(request->node, data_state, &resident->doubt_why)
-                : fail(&resident->doubt_why, ERROR_EXISTS,
-                       "%s already contains a node of another cluster", directory);
-        resident->is_unused = resident->doubt == OK;
+        ask_about_stranger(request);
     }
     /* The join waits for a silent peer, but only an unused registry may go for any cluster. */
     return resident->is_unused ? OK : error;
@@ -201,7 +233,7 @@ static enum error place_installed(struct join_request *request, const struct nod
     }
     CHECK(uname(&machine) == 0);
     /* A clone's configuration has the name of the original. */
-    if (error == OK && (name != NULL || data_state->kind == DATA_CLONED)) {
+    if (error == OK && (name != NULL || resident_may_be_copy(&request->resident))) {
         config_init(&scratch);
         error = config_set(&scratch, "name", name != NULL ? name : machine.nodename, why);
         memcpy(plan->name, scratch.name, sizeof plan->name);

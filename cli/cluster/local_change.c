@@ -2,6 +2,7 @@
 
 #include "base/error.h"
 #include "cli/cli.h"
+#include "cli/installed_config.h"
 #include "cli/output.h"
 #include "cli/preview.h"
 #include "cli/report.h"
@@ -41,6 +42,22 @@ int cli_show_new_node(const struct cluster_files *files)
     json_object_set_new(node, "data_dir", json_string(files->directory));
     json_object_update_new(node, label_change_json(&files->labels));
     return cli_show_local_dry_run("node", files->identity.name, NULL, node);
+}
+
+int cli_show_same_node(const char *name, const struct installed_plan *plan)
+{
+    json_t *changes;
+
+    if (plan->changes_config || plan->changes_certificate) {
+        return cli_show_local_dry_run(
+            "node", name, json_object(),
+            json_pack("{s:s*, s:s*}", "configuration", plan->changes_config ? "(new)" : NULL,
+                      "certificate", plan->changes_certificate ? "(new)" : NULL));
+    }
+    changes = json_array();
+    cli_preview_print(changes);
+    json_decref(changes);
+    return CLI_OK;
 }
 
 bool cli_node_print_for_scripts(const struct node_identity *identity, json_t *more_taken)

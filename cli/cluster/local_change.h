@@ -8,6 +8,7 @@
  * dry run themselves. */
 
 struct cluster_files;
+struct installed_plan;
 struct node_identity;
 
 /* Print one change as cli_change() prints a dry run, and return CLI_OK. before_taken NULL: the
@@ -17,6 +18,9 @@ int cli_show_local_dry_run(const char *kind, const char *name, json_t *before_ta
 /* The dry run of creating a node with the name, addresses and directory of these files. Fails as
  * that would if the directory is taken, unless files->gives_up. */
 int cli_show_new_node(const struct cluster_files *files);
+/* The dry run for a node that keeps its identity: nothing changes, or only the files of the plan.
+ */
+int cli_show_same_node(const char *name, const struct installed_plan *plan);
 
 /* For -o json, -o yaml and -q: print the node with the members of more_taken (NULL: none), or its
  * name. False: neither was given, and the caller prints sentences. */

@@ -4,13 +4,19 @@
 
 #include <string.h>
 
+bool resident_may_be_copy(const struct resident *resident)
+{
+    return resident->data_state.kind == DATA_CLONED ||
+           (resident->is_from_elsewhere && resident->keeps_content);
+}
+
 const struct node_identity *resident_defaults(const struct resident *resident)
 {
     const struct data_state *data_state = &resident->data_state;
     bool is_wanted = resident->keeps_content || resident->is_forced ||
                      (resident->is_ours && data_state->kind == DATA_MEMBER);
 
-    return is_wanted && data_state->has_identity && data_state->kind != DATA_CLONED &&
+    return is_wanted && data_state->has_identity && !resident_may_be_copy(resident) &&
                    !resident->is_unused
                ? &data_state->identity
                : NULL;
@@ -61,17 +67,34 @@ static enum error decide_member(const struct resident *resident, const struct no
     return resident->doubt;
 }
 
+void resident_describe_unrelated(const struct resident *resident, const char *finding,
+                                 struct reason *why)
+{
+    struct reason keep = {"run `caisson cluster init` here, and join the other machines to it"};
+
+    if (!resident->is_alone) {
+        data_state_advise_recovery(resident->data_state.directory, &keep);
+    }
+    (void)fail(why, ERROR_EXISTS,
+               "%.170s. This node may have the only copy of its registry. To keep it%s, %.170s. To "
+               "discard it, as after a restore, add --force",
+               finding, resident->is_alone ? "" : " if its cluster is lost", keep.text);
+}
+
 static enum error refuse_stranger(const struct resident *resident, struct reason *why)
 {
     if (resident->doubt != ERROR_EXISTS) {
         *why = resident->doubt_why;
         return resident->doubt;
     }
-    return fail(why, ERROR_EXISTS,
-                "%.230s, and joining would abandon that data. If the cluster has taken over from "
-                "it, add --keep-content. To keep it instead, run `caisson cluster init` here and "
-                "join the other machines to this one. To discard it, add --force",
-                resident->doubt_why.text);
+    if (resident->has_successor) {
+        return fail(why, ERROR_EXISTS,
+                    "%.300s, but the cluster has taken over from it. To join, and to save the last "
+                    "changes of this node, add --keep-content",
+                    resident->doubt_why.text);
+    }
+    resident_describe_unrelated(resident, resident->doubt_why.text, why);
+    return ERROR_EXISTS;
 }
 
 /* The resident is a member that cannot work, and the options ask for it to be replaced. */

@@ -201,10 +201,24 @@ static bool is_answer_of_standby(const json_t *cluster)
     return self != NULL && cli_member_is_standby(self);
 }
 
-/* A restored cluster rejects the old nodes, which cannot tell that from an outage. */
+/* A node cannot tell a cluster that has gone on at other addresses from an outage. */
 #define REJOIN                                                                                     \
-    "If the cluster was restored or recovered without this node, run caisson cluster join "        \
-    "--keep-content here. "
+    "If the cluster was recovered without this node, run caisson cluster join --keep-content "     \
+    "here. "
+
+static bool sees_other_cluster(const json_t *cluster)
+{
+    const json_t *code;
+    size_t i;
+
+    json_array_foreach(json_object_get(cluster, "warning_codes"), i, code)
+    {
+        if (json_is_string(code) && strcmp(json_string_value(code), "other-cluster") == 0) {
+            return true;
+        }
+    }
+    return false;
+}
 
 bool cluster_advise_without_quorum(const json_t *cluster, char out[FINDING_TEXT_MAX])
 {
@@ -213,6 +227,10 @@ bool cluster_advise_without_quorum(const json_t *cluster, char out[FINDING_TEXT_
     if (!json_is_false(json_object_get(cluster, "has_quorum")) || cluster_is_joining(cluster) ||
         has_majority(json_object_get(cluster, "members"))) {
         return false;
+    }
+    if (sees_other_cluster(cluster)) {
+        snprintf(out, FINDING_TEXT_MAX, "Follow the advice in the warning about the other cluster");
+        return true;
     }
     if (json_member_int(standby, "nodes", 0) == 0) {
         snprintf(out, FINDING_TEXT_MAX,

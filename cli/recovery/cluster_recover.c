@@ -67,6 +67,7 @@ static const char *const usage =
 
 static void print_missing(const json_t *report)
 {
+    const json_t *change = json_object_get(report, "last_client_change");
     const char *damage = json_member_string(report, "damage");
     int64_t last = json_member_int(report, "last_index", 0);
     int64_t lost = json_member_int(report, "lost_index", 0);
@@ -76,6 +77,10 @@ static void print_missing(const json_t *report)
              cli_text_or(report, "node", "?"), readable > last ? " that is kept" : "", last,
              json_member_int(report, "last_term", 0),
              cli_text_or(report, "last_time", "an unknown time"));
+    if (json_is_object(change)) {
+        cli_line("The last change by a client is from %s: %s %s, by %s.", cli_text(change, "time"),
+                 cli_text(change, "action"), cli_text(change, "object"), cli_text(change, "actor"));
+    }
     cli_line("Any changes that the other nodes acknowledged after that entry are missing.");
     if (damage != NULL) {
         cli_line("DAMAGED: %s", damage);

@@ -161,6 +161,7 @@ void data_state_exclude(struct data_state *data_state, enum exclusion kind, cons
         [EXCLUSION_REVERTED] = {DATA_REVERTED, ERROR_CORRUPT},
         [EXCLUSION_DAMAGED] = {DATA_DAMAGED, ERROR_CORRUPT},
         [EXCLUSION_SHUT_OUT] = {DATA_SHUT_OUT, ERROR_FOREIGN},
+        [EXCLUSION_STRANDED] = {DATA_STRANDED, ERROR_FOREIGN},
     };
 
     PRE(kind > EXCLUSION_NONE && kind < EXCLUSION_N);
@@ -273,6 +274,26 @@ static void advise_join(const struct data_state *data_state, const char *config_
                            : ". Add any --witness, --zone or --weight that it had");
 }
 
+void data_state_advise_recovery(const char *directory, struct reason *out)
+{
+    (void)fail(out, ERROR_EXISTS,
+               "stop this node, run `caisson cluster recover --data-dir %s`, start it, and join "
+               "the other machines to it",
+               SHELL_WORD(directory));
+}
+
+static void advise_stranded(const struct data_state *data_state, struct reason *out)
+{
+    struct reason recovery;
+
+    data_state_advise_recovery(data_state->directory, &recovery);
+    (void)fail(out, data_state->error,
+               "This node may have the only copy of the registry. Unless its own cluster can get a "
+               "quorum again, %.250s. Only after a restore from a backup, join that cluster with "
+               "--force",
+               recovery.text);
+}
+
 void data_state_advise(const struct data_state *data_state, const char *config_file,
                        struct reason *out)
 {
@@ -310,6 +331,9 @@ void data_state_advise(const struct data_state *data_state, const char *config_f
                    "others, and run `caisson cluster recover --data-dir %s` here. The recovery "
                    "discards the changes that they have accepted since",
                    directory);
+        break;
+    case DATA_STRANDED:
+        advise_stranded(data_state, out);
         break;
     case DATA_GIVEN_UP:
     case DATA_DELETED:

@@ -28,6 +28,7 @@ enum data_kind {
     DATA_DAMAGED,
     DATA_SHUT_OUT, /* This includes a member that was fenced (node/cluster/fence_notice.h). */
     DATA_CONTRADICTED,
+    DATA_STRANDED,
 };
 
 struct data_state {
@@ -57,6 +58,9 @@ bool data_state_has_member(const struct data_state *data_state);
  * if it has none. The advice is empty for DATA_MEMBER. */
 void data_state_advise(const struct data_state *data_state, const char *config_file,
                        struct reason *out);
+/* Writes how to keep the registry of a member whose cluster is lost. It begins with a verb in lower
+ * case, and is part of every message that would otherwise lead to the loss of that member. */
+void data_state_advise_recovery(const char *directory, struct reason *out);
 /* Returns data_state->error, with the finding and the advice as its reason. */
 enum error data_state_fail(const struct data_state *data_state, const char *config_file,
                            struct reason *why);

@@ -14,7 +14,8 @@
  *
  *   node.json          the identity; written last, so a directory with it is complete
  *   tls/               node.key (0600, the owner's alone), node.crt, ca.crt; they are renewed while
- *                      the node runs (node/cluster/tls_identity.h)
+ *                      the node runs (node/cluster/tls_identity.h). A first node may also have
+ *                      join-token (cli/cluster/first_token.h)
  *   bootstrap.msgpack  commands that the node proposes at its next start. Those of a cluster's
  *                      first node contain the CA's key, so the file is removed once applied
  *   restoring          exists during a restore (node/cluster/restore.h)

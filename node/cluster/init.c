@@ -26,8 +26,6 @@
 
 #define BOOTSTRAP_MAX (256u * 1024)
 #define ADMIN_NAME    "admin"
-/* A token that does not expire: ten years, the lifetime of the cluster's CA. */
-#define TOKEN_TTL_MAX_MS (3650ull * 24 * 3600 * 1000)
 
 /* --- bootstrap commands ----------------------------------------------------------------------- */
 
@@ -89,7 +87,8 @@ static void pack_token(const char *secret, uint64_t ttl_ms, struct buffer *comma
     join_token_hash(secret, hash);
     command_id_make(&id);
     command_join_token_put(command, &id, BYTES_LITERAL(ADMIN_NAME), bytes_of(hash, sizeof hash),
-                           clock_wall_ms() + (ttl_ms == 0 ? TOKEN_TTL_MAX_MS : ttl_ms), UINT32_MAX);
+                           clock_wall_ms() + (ttl_ms == 0 ? JOIN_TOKEN_TTL_MAX_MS : ttl_ms),
+                           UINT32_MAX);
 }
 
 /* A first member has the only vote, whatever its configuration says. False: it has no labels. */

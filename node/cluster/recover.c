@@ -54,8 +54,6 @@
 #define RESULT_MAX    (256u * 1024)
 #define MISSING_BATCH 1000u
 #define DIRECTORY_MAX 400u /* No node runs with a longer one. */
-/* A token that does not expire: ten years, the lifetime of the cluster's CA. */
-#define TOKEN_TTL_MAX_MS (3650ull * 24 * 3600 * 1000)
 
 struct recover {
     struct cluster_recovery *recovery;
@@ -330,7 +328,7 @@ static enum error change_cluster(struct recover *recover, struct reason *why)
                   .client_address = bytes_of_string(new->client_address)},
         .token_sha256 = bytes_of(token, recover->recovery->plan == NULL ? sizeof token : 0),
         .token_expires_ms = (now_ms > last_ms ? now_ms : last_ms) +
-                            (ttl_ms == 0 ? TOKEN_TTL_MAX_MS : ttl_ms),
+                            (ttl_ms == 0 ? JOIN_TOKEN_TTL_MAX_MS : ttl_ms),
         .committed = recover->surviving.committed,
         .is_take_over = recover->recovery->plan != NULL,
         .notice = buffer_view(&recover->notice),

@@ -2,9 +2,10 @@
 
 #include "base/json.h"
 #include "node/cluster/data_state.h"
-#include "node/cluster/fence_notice.h"
 #include "node/cluster/files.h"
+#include "node/cluster/kinship.h"
 #include "node/cluster/tls_identity.h"
+#include "store/catalog/events/client_change.h"
 
 #include <stdio.h>
 
@@ -25,32 +26,41 @@ static bool ask(const struct recover_survey *survey, struct catalog_txn *txn,
     return has_ca;
 }
 
-/* Returns the facts of the notice if a take-over or a recovery has already replaced the cluster, or
- * else NULL. The caller owns them. Members of the new cluster look foreign, and have the notice. */
-static json_t *find_successor(const struct recover_survey *survey, const struct member_call *others,
-                              size_t n)
+/* Members of a new cluster look foreign. *notice is as for kinship_ask(). */
+static enum kinship ask_foreign(const struct recover_survey *survey,
+                                const struct member_call *others, size_t n, json_t **notice)
 {
     char foreign[MEMBERS_MAX][80];
     size_t n_foreign = 0;
-    struct reason why;
-    json_t *facts;
 
     for (size_t i = 0; i < n; i++) {
         if (others[i].is_foreign) {
             snprintf(foreign[n_foreign++], sizeof foreign[0], "%s", others[i].address);
         }
     }
-    return fence_notice_find(survey->directory, survey->self->cluster, (const char(*)[80])foreign,
-                             n_foreign, &facts, &why) == OK
-               ? facts
+    return kinship_ask(survey->directory, survey->self->cluster, (const char(*)[80])foreign,
+                       n_foreign, notice);
+}
+
+/* Returns how this member knows that its cluster went on without it, or NULL. The members that know
+ * better may be stopped now. */
+static const char *find_left_behind(const struct data_state *data_state, enum kinship kinship)
+{
+    if (data_state->kind == DATA_DELETED || data_state->kind == DATA_REVERTED ||
+        (data_state->kind == DATA_SHUT_OUT && kinship != KINSHIP_UNRELATED)) {
+        return data_state->finding.text;
+    }
+    return kinship == KINSHIP_SAME
+               ? "this node is shut out: other nodes of its cluster run at its members' addresses"
                : NULL;
 }
 
-/* The members that know better may be stopped now. */
-static bool is_left_behind(const struct data_state *data_state)
+static const struct member_call *find_newer(const struct recover_survey *survey,
+                                            const struct member_call *others, size_t n)
 {
-    return data_state->kind == DATA_DELETED || data_state->kind == DATA_REVERTED ||
-           data_state->kind == DATA_SHUT_OUT;
+    return survey->before > 0
+               ? survey_find_newer(others, n, &survey->state, survey->before)
+               : survey_find_newer_data(others, n, &survey->state, survey->client_change_ms);
 }
 
 /* objection is the refusal without the advice to use --force. */
@@ -58,8 +68,10 @@ static void judge(struct recover_survey *survey, const struct member_call *other
                   struct reason *objection)
 {
     const struct member_call *led = survey_find_led(others, n);
-    const struct member_call *newer = survey_find_newer(others, n, &survey->state, survey->before);
-    json_t *successor = find_successor(survey, others, n);
+    const struct member_call *newer = find_newer(survey, others, n);
+    json_t *successor;
+    enum kinship kinship = ask_foreign(survey, others, n, &successor);
+    const char *left_behind = find_left_behind(survey->data_state, kinship);
 
     if (successor != NULL) {
         survey->has_successor = true;
@@ -88,11 +100,11 @@ static void judge(struct recover_survey *survey, const struct member_call *other
     } else if (newer != NULL) {
         survey_describe_newer(newer, survey->self->name, &survey->state, survey->before, objection);
         (void)survey_refuse_newer(objection, &survey->refusal);
-    } else if (is_left_behind(survey->data_state)) {
+    } else if (left_behind != NULL) {
         (void)fail(objection, ERROR_CONFLICT,
                    "%.250s. The cluster went on without this state, so another node has newer "
                    "changes",
-                   survey->data_state->finding.text);
+                   left_behind);
         (void)fail(&survey->refusal, ERROR_CONFLICT,
                    "%.350s. Recover that node, or join its cluster with `caisson cluster join "
                    "--keep-content`. If it is lost, use --force",
@@ -100,10 +112,28 @@ static void judge(struct recover_survey *survey, const struct member_call *other
     }
 }
 
+/* Returns it for the report, or NULL. */
+static json_t *read_client_change(struct recover_survey *survey, struct catalog_txn *txn)
+{
+    struct client_change change;
+
+    if (!catalog_last_client_change(txn, &change)) {
+        return NULL;
+    }
+    survey->client_change_ms = change.time_ms;
+    return json_pack("{s:o, s:o, s:o, s:o}", "time", json_of_time(change.time_ms), "actor",
+                     json_of_text(change.actor), "action", json_of_text(change.action), "object",
+                     change.tag.size == 0
+                         ? json_of_text(change.object)
+                         : json_sprintf(BYTES_FMT ":" BYTES_FMT, BYTES_ARG(change.object),
+                                        BYTES_ARG(change.tag)));
+}
+
 void recover_survey_run(struct recover_survey *survey, struct catalog_txn *txn)
 {
     struct member_call others[MEMBERS_MAX] = {0};
     json_t *unasked = json_array(), *to_fence = json_array();
+    json_t *client_change = read_client_change(survey, txn);
     struct reason objection = {""};
     struct member_record member;
     size_t n = 0;
@@ -127,7 +157,8 @@ void recover_survey_run(struct recover_survey *survey, struct catalog_txn *txn)
             json_array_append_new(to_fence, json_string(others[i].name));
         }
     }
-    survey->report = json_pack("{s:o, s:o, s:o}", "unasked", unasked, "to_fence", to_fence,
-                               "objection", json_of_text_or_null(bytes_of_string(objection.text)));
+    survey->report = json_pack("{s:o?, s:o, s:o, s:o}", "last_client_change", client_change,
+                               "unasked", unasked, "to_fence", to_fence, "objection",
+                               json_of_text_or_null(bytes_of_string(objection.text)));
     member_calls_release(others, n);
 }

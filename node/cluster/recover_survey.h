@@ -8,7 +8,8 @@
 /* What a recovery learns from the other members (node/cluster/survey.h). It adds this to the
  * report:
  *
- *   {"unasked": [{"node", "why"}]   the members that did not answer
+ *   {"last_client_change": {"time", "actor", "action", "object"}, or null
+ *    "unasked": [{"node", "why"}]   the members that did not answer
  *    "to_fence": [name]             those that did, and that the new cluster will fence
  *    "objection"                    what speaks against the recovery, or null} */
 
@@ -23,9 +24,10 @@ struct recover_survey {
     struct log_end state; /* The end of this member's whole log. */
     uint64_t before;      /* As for survey_is_newer(). */
     /* The results. */
-    struct reason refusal; /* It is empty if the recovery may go on without --force. */
-    bool has_successor;    /* A take-over or a recovery has already replaced the cluster. */
-    bool has_leader;       /* Another member hears one. */
+    uint64_t client_change_ms; /* This member's last change by a client, or 0. */
+    struct reason refusal;     /* It is empty if the recovery may go on without --force. */
+    bool has_successor;        /* A take-over or a recovery has already replaced the cluster. */
+    bool has_leader;           /* Another member hears one. */
     /* It is false if the old cluster still has a leader, or already has a successor. What is
      * recovered may then be a copy for a test, which must not shut anything down. */
     bool may_fence;

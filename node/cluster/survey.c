@@ -1,5 +1,6 @@
 #include "node/cluster/survey.h"
 
+#include "base/assert.h"
 #include "base/json.h"
 #include "base/text/byte_size.h"
 #include "base/text/shell_word.h"
@@ -95,6 +96,32 @@ const struct member_call *survey_find_newest(const struct member_call *members, 
     return survey_find_newer(members, n, NULL, 0);
 }
 
+const struct member_call *survey_find_newer_data(const struct member_call *members, size_t n,
+                                                 const struct log_end *own, uint64_t own_change_ms)
+{
+    struct member_call latest[MEMBERS_MAX] = {0};
+    uint64_t latest_ms = own_change_ms;
+    const struct member_call *found;
+
+    PRE(n <= MEMBERS_MAX);
+    for (size_t i = 0; i < n; i++) {
+        uint64_t change_ms = number_of(&members[i], "client_change_ms");
+
+        latest_ms = change_ms > latest_ms ? change_ms : latest_ms;
+    }
+    /* A member that tells no time may have any, so its log decides. */
+    for (size_t i = 0; i < n; i++) {
+        uint64_t change_ms = number_of(&members[i], "client_change_ms");
+
+        if (change_ms == 0 || change_ms == latest_ms) {
+            latest[i] = members[i];
+        }
+    }
+    found = survey_find_newer(latest, n,
+                              own_change_ms > 0 && own_change_ms < latest_ms ? NULL : own, 0);
+    return found != NULL ? &members[found - latest] : NULL;
+}
+
 const struct member_call *survey_find_led(const struct member_call *members, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
@@ -114,6 +141,13 @@ void survey_describe_newer(const struct member_call *newer, const char *own_name
 
     if (directory == NULL || strlen(SHELL_WORD(directory)) > SHOWN_DIRECTORY_MAX) {
         directory = "DIR";
+    }
+    if (!survey_is_newer(&state, own, before)) {
+        (void)fail(out, ERROR_CONFLICT,
+                   "%s has a later change by a client than %s. To keep it, stop that node, and run "
+                   "`caisson cluster recover --data-dir %s` there",
+                   newer->name, own_name, SHELL_WORD(directory));
+        return;
     }
     if (before > 0) {
         snprintf(option, sizeof option, " --before %" PRIu64, before);

@@ -18,10 +18,11 @@
  *        "has_damaged_log"              true if its disk lacks a part of the state in its memory
  *        "obstacle"                     why it could not restart into a new cluster, if so
  *        "members", "process"           their number, and one that tells its processes apart
- *        "addresses"}                   the data address of each member, by its id
+ *        "addresses"                    the data address of each member, by its id
+ *        "client_change_ms"}            see store/catalog/events/client_change.h; 0 if none
  *
- * Version 0.8 sends only the first four, and 0.9 lacks the last three. All functions but
- * survey_ask() are pure. */
+ * Version 0.8 sends only the first four, 0.9 lacks the last four, and 0.10 the last one. All
+ * functions but survey_ask() are pure. */
 
 #define SURVEY_PATH "/internal/v1/take-over"
 
@@ -54,6 +55,12 @@ const struct member_call *survey_find_newest(const struct member_call *members, 
 const struct member_call *survey_find_newer(const struct member_call *members, size_t n,
                                             const struct log_end *own, uint64_t before);
 const struct member_call *survey_find_led(const struct member_call *members, size_t n);
+
+/* Like survey_find_newer(), for a recovery of the whole log. Restored machines that have started
+ * have later terms than the disk with the latest data, so the time of the last change by a client
+ * decides where it differs. own_change_ms is that time for `own`, or 0. */
+const struct member_call *survey_find_newer_data(const struct member_call *members, size_t n,
+                                                 const struct log_end *own, uint64_t own_change_ms);
 
 /* Writes the sentences that say what `newer` has, and which command keeps it. own_name is the
  * member whose state `own` is. */

@@ -333,11 +333,6 @@ enum error config_check(struct config *config, struct reason *why)
         return fail(why, ERROR_INVALID,
                     "joining needs both a token and peers: join.peers is missing");
     }
-    if (config->join_peers.n > 0 && config->join_token[0] == '\0' &&
-        config->join_secret_file[0] == '\0') {
-        return fail(why, ERROR_INVALID,
-                    "joining needs both a token and peers: set join.token or join.secret_file");
-    }
     if (config->heartbeat_ms * 3 > config->election_timeout_ms) {
         return fail(why, ERROR_INVALID,
                     "election_timeout_ms (%u) must be at least three times heartbeat_ms (%u)",
@@ -353,6 +348,23 @@ enum error config_check(struct config *config, struct reason *why)
         unsigned cpus = cpus_available("");
 
         config->workers = cpus > 2 ? (cpus < 17 ? cpus - 1 : 16) : 1;
+    }
+    return OK;
+}
+
+bool config_can_join(const struct config *config)
+{
+    return config->join_peers.n > 0 &&
+           (config->join_token[0] != '\0' || config->join_secret_file[0] != '\0');
+}
+
+enum error config_check_vacant(const struct config *config, struct reason *why)
+{
+    if (config->join_peers.n > 0 && !config_can_join(config)) {
+        return fail(why, ERROR_INVALID,
+                    "%s contains no node, and joining needs both a token and peers: set join.token "
+                    "or join.secret_file, or run `caisson cluster join`",
+                    config->data_dir);
     }
     return OK;
 }

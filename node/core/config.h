@@ -90,5 +90,10 @@ enum error config_labels(const struct config *config, struct label_change *out,
 /* Check that the values are consistent, and set the defaults that depend on others or on the
  * machine; call after all sources were read. */
 enum error config_check(struct config *config, struct reason *why) MUST_USE;
+/* Can the node join a cluster by itself? Without a token or a secret, join.peers only tells a
+ * member where to look for the others. */
+bool config_can_join(const struct config *config);
+/* For a node that is not a member yet. ERROR_INVALID: it has peers, but cannot join them. */
+enum error config_check_vacant(const struct config *config, struct reason *why) MUST_USE;
 
 #endif

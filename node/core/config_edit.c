@@ -122,54 +122,133 @@ static enum error find(yaml_document_t *document, struct bytes text, const char 
     return OK;
 }
 
-static enum error look(struct bytes text, const char *key, struct edit *edit, struct reason *why)
+/* --- a list in a section ---------------------------------------------------------------------- */
+
+static const yaml_node_pair_t *find_pair(yaml_document_t *document, const yaml_node_t *mapping,
+                                         const char *key)
 {
-    yaml_document_t document;
+    for (const yaml_node_pair_t *pair = mapping->data.mapping.pairs.start;
+         pair < mapping->data.mapping.pairs.top; pair++) {
+        if (is_key(yaml_document_get_node(document, pair->key), key)) {
+            return pair;
+        }
+    }
+    return NULL;
+}
+
+/* A section may stand twice. Returns the one that has the key, or else any with keys, or NULL. */
+static const yaml_node_t *find_section(yaml_document_t *document, const char *name, const char *key)
+{
+    const yaml_node_t *root = yaml_document_get_root_node(document), *found = NULL;
+
+    if (root == NULL || root->type != YAML_MAPPING_NODE) {
+        return NULL;
+    }
+    for (const yaml_node_pair_t *pair = root->data.mapping.pairs.start;
+         pair < root->data.mapping.pairs.top; pair++) {
+        const yaml_node_t *section = yaml_document_get_node(document, pair->value);
+
+        if (is_key(yaml_document_get_node(document, pair->key), name) &&
+            section->type == YAML_MAPPING_NODE &&
+            section->data.mapping.pairs.start < section->data.mapping.pairs.top &&
+            (found == NULL || find_pair(document, section, key) != NULL)) {
+            found = section;
+        }
+    }
+    return found;
+}
+
+/* For libyaml, a list with dashes goes on until the next key, across comments and empty lines. */
+static size_t end_of(yaml_document_t *document, const yaml_node_t *value)
+{
+    if (value->type == YAML_SEQUENCE_NODE &&
+        value->data.sequence.style == YAML_BLOCK_SEQUENCE_STYLE) {
+        value = yaml_document_get_node(document, value->data.sequence.items.top[-1]);
+    }
+    return value->end_mark.index;
+}
+
+/* Finds the text of the key and its value, or a place before the first key of the section. Returns
+ * false if there is no section with keys. */
+static bool find_in_section(yaml_document_t *document, struct bytes text, const char *name,
+                            const char *key, struct edit *edit)
+{
+    const yaml_node_t *section = find_section(document, name, key), *first;
+    const yaml_node_pair_t *pair;
+
+    if (section == NULL) {
+        return false;
+    }
+    *edit = (struct edit){.before = "", .after = "", .key = key};
+    pair = find_pair(document, section, key);
+    first = yaml_document_get_node(document,
+                                   (pair != NULL ? pair : section->data.mapping.pairs.start)->key);
+    edit->start = edit->end = offset_of(text, first->start_mark.index);
+    if (pair != NULL) {
+        edit->end =
+            offset_of(text, end_of(document, yaml_document_get_node(document, pair->value)));
+    } else if (section->data.mapping.style == YAML_FLOW_MAPPING_STYLE) {
+        edit->after = ", ";
+    } else if (first->start_mark.column < sizeof edit->indent) {
+        place(text, first, 0, edit);
+    }
+    return true;
+}
+
+/* --- changing the text ------------------------------------------------------------------------ */
+
+/* After OK, the caller calls yaml_document_delete(). */
+static enum error load(struct bytes text, yaml_document_t *document, struct reason *why)
+{
     yaml_parser_t parser;
-    enum error error;
+    enum error error = OK;
 
     CHECK(yaml_parser_initialize(&parser) == 1);
     yaml_parser_set_input_string(&parser, text.size > 0 ? text.data : (const uint8_t *)"",
                                  text.size);
-    if (yaml_parser_load(&parser, &document) != 1) {
+    if (yaml_parser_load(&parser, document) != 1) {
         error = fail(why, ERROR_INVALID, "line %zu: %s", parser.problem_mark.line + 1,
                      parser.problem == NULL ? "not YAML" : parser.problem);
-    } else {
-        error = parser.encoding == YAML_UTF8_ENCODING
-                    ? find(&document, text, key, edit, why)
-                    : fail(why, ERROR_INVALID, "it is not in UTF-8");
-        yaml_document_delete(&document);
+    } else if (parser.encoding != YAML_UTF8_ENCODING) {
+        error = fail(why, ERROR_INVALID, "it is not in UTF-8");
+        yaml_document_delete(document);
     }
     yaml_parser_delete(&parser);
     return error;
 }
 
-enum error config_edit_set(struct buffer *text, const char *key, const char *value,
-                           struct reason *why)
+static enum error look(struct bytes text, const char *key, struct edit *edit, struct reason *why)
+{
+    yaml_document_t document;
+    enum error error = load(text, &document, why);
+
+    if (error == OK) {
+        error = find(&document, text, key, edit, why);
+        yaml_document_delete(&document);
+    }
+    return error;
+}
+
+/* top_key is the key at the top level that the edit changes. */
+static enum error apply(struct buffer *text, const char *top_key, const struct edit *edit,
+                        const char *quote, const char *value, struct reason *why)
 {
     struct bytes old = buffer_view(text);
-    struct edit edit;
+    struct edit again;
     struct buffer out;
     enum error error;
 
-    CHECK(key != NULL && value != NULL);
-    error = look(old, key, &edit, why);
-    if (error != OK) {
-        return error;
-    }
     buffer_init(&out, text->limit);
-    buffer_append(&out, bytes_slice(old, 0, edit.start));
-    buffer_append_string(&out, edit.before);
-    if (edit.key != NULL) {
-        buffer_print(&out, "%s%s: ", edit.indent, key);
+    buffer_append(&out, bytes_slice(old, 0, edit->start));
+    buffer_append_string(&out, edit->before);
+    if (edit->key != NULL) {
+        buffer_print(&out, "%s%s: ", edit->indent, edit->key);
     }
-    /* Without quotes, [::]:5000 would be a list. */
-    buffer_print(&out, value[0] == '[' ? "\"%s\"" : "%s", value);
-    buffer_append_string(&out, edit.after);
-    buffer_append(&out, bytes_slice(old, edit.end, old.size));
+    buffer_print(&out, "%s%s%s%s", quote, value, quote, edit->after);
+    buffer_append(&out, bytes_slice(old, edit->end, old.size));
     error = buffer_status(&out);
     if (error == OK) { /* The old value may have had an anchor with references. */
-        error = look(buffer_view(&out), key, &edit, why);
+        error = look(buffer_view(&out), top_key, &again, why);
     }
     if (error == OK) {
         buffer_clear(text);
@@ -177,5 +256,41 @@ enum error config_edit_set(struct buffer *text, const char *key, const char *val
         error = buffer_status(text);
     }
     buffer_release(&out);
+    return error;
+}
+
+enum error config_edit_set(struct buffer *text, const char *key, const char *value,
+                           struct reason *why)
+{
+    struct edit edit;
+    enum error error;
+
+    CHECK(key != NULL && value != NULL);
+    error = look(buffer_view(text), key, &edit, why);
+    /* Without quotes, [::]:5000 would be a list. */
+    return error == OK ? apply(text, key, &edit, value[0] == '[' ? "\"" : "", value, why) : error;
+}
+
+enum error config_edit_set_list(struct buffer *text, const char *section, const char *key,
+                                const char *list, struct reason *why)
+{
+    yaml_document_t document;
+    struct buffer mapping;
+    struct edit edit;
+    bool has_section;
+    enum error error = load(buffer_view(text), &document, why);
+
+    if (error != OK) {
+        return error;
+    }
+    has_section = find_in_section(&document, buffer_view(text), section, key, &edit);
+    yaml_document_delete(&document);
+    if (has_section) {
+        return apply(text, section, &edit, "", list, why);
+    }
+    buffer_init(&mapping, text->limit);
+    buffer_print(&mapping, "{%s: %s}", key, list);
+    error = config_edit_set(text, section, buffer_string(&mapping), why);
+    buffer_release(&mapping);
     return error;
 }

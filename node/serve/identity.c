@@ -183,7 +183,7 @@ enum error cluster_check_name(const struct config *config, const struct data_sta
 
 bool cluster_joins_again(const struct config *config, const struct data_state *data_state)
 {
-    return data_state->error == ERROR_CORRUPT && config->join_peers.n > 0;
+    return data_state->error == ERROR_CORRUPT && config_can_join(config);
 }
 
 enum error cluster_start_again(const struct config *config, struct cluster_files *files,
@@ -237,7 +237,8 @@ static void ask_network(const struct config *config, const struct cluster_files 
             OK) {
             LOG_WARN("this node cannot record that it is a copy: %s", why.text);
         }
-    } else if (successor_is_absent(files, config->join_peers.items, config->join_peers.n)) {
+    } else if (config_can_join(config) &&
+               successor_is_absent(files, config->join_peers.items, config->join_peers.n)) {
         data_state->kind = DATA_DELETED;
         data_state->is_provisional = false;
         data_state->error = fail(
@@ -260,7 +261,7 @@ static enum error start_member(const struct config *config, struct data_state *d
 
     /* A deleted member may have a successor that it can take over from. */
     if (error == OK &&
-        (may_start(data_state) || (data_state->kind == DATA_DELETED && config->join_peers.n > 0))) {
+        (may_start(data_state) || (data_state->kind == DATA_DELETED && config_can_join(config)))) {
         error = cluster_files_open(config->data_dir, files, why);
         if (error == OK) {
             ask_network(config, files, data_state);
@@ -288,7 +289,9 @@ enum error cluster_start(const struct config *config, struct cluster_files *file
         return start_member(config, &data_state, files, why);
     }
     if (data_state_is_vacant(&data_state) && config->join_peers.n > 0) {
-        return start_by_joining(config, &data_state, files, why);
+        enum error error = config_check_vacant(config, why);
+
+        return error == OK ? start_by_joining(config, &data_state, files, why) : error;
     }
     if (data_state_is_vacant(&data_state) && config->may_init) {
         return start_by_init(files, why);

@@ -84,20 +84,27 @@ static enum error keep_lock(struct identity_keeper *keeper, struct reason *why)
     return error;
 }
 
+static void keep_exclusion(const char *directory, enum exclusion kind, bool applies)
+{
+    struct reason why;
+
+    if (!applies) {
+        exclusion_lift(directory, kind);
+    } else if (exclusion_store(directory, kind, NULL, &why) != OK) {
+        LOG_WARN("this node cannot record why it has no quorum: %s", why.text);
+    }
+}
+
 /* Commands must know it while the node is stopped. */
 static void keep_standing(struct identity_keeper *keeper)
 {
     const char *directory = keeper->node->files->directory;
-    struct reason why;
 
     if (keeper->standing == keeper->stored_standing || keeper->standing == STANDING_UNKNOWN) {
         return;
     }
-    if (keeper->standing == STANDING_IN_QUORUM) {
-        exclusion_lift(directory, EXCLUSION_SHUT_OUT);
-    } else if (exclusion_store(directory, EXCLUSION_SHUT_OUT, NULL, &why) != OK) {
-        LOG_WARN("this node cannot record that it is shut out: %s", why.text);
-    }
+    keep_exclusion(directory, EXCLUSION_SHUT_OUT, keeper->standing == STANDING_SHUT_OUT);
+    keep_exclusion(directory, EXCLUSION_STRANDED, keeper->standing == STANDING_STRANDED);
     keeper->stored_standing = keeper->standing;
 }
 
@@ -110,9 +117,10 @@ static enum keeper_standing find_standing(const struct node *node)
     }
     consensus_status(node->consensus, &log);
     for (size_t i = 0; i < log.n_members && !log.has_quorum; i++) {
-        if (log.members[i].member.id == log.id &&
-            (log.members[i].troubles & TROUBLE_SHUT_OUT) != 0) {
-            return STANDING_SHUT_OUT;
+        uint64_t troubles = log.members[i].member.id == log.id ? log.members[i].troubles : 0;
+
+        if ((troubles & (TROUBLE_SHUT_OUT | TROUBLE_STRANDED)) != 0) {
+            return (troubles & TROUBLE_SHUT_OUT) != 0 ? STANDING_SHUT_OUT : STANDING_STRANDED;
         }
     }
     return log.has_quorum ? STANDING_IN_QUORUM : STANDING_UNKNOWN;

@@ -11,12 +11,12 @@
 /* A running node has node.json, its key and its certificates in memory, and would miss the files
  * only at its next start. So it compares them every few seconds, and writes again what was deleted
  * or changed. It also takes the directory's lock again if that file was deleted. While this fails,
- * self.lacks_identity_files is set. It also stores whether the node is shut out (raft/exclusion.h).
- * It runs on the control thread, and reads in libuv's pool. */
+ * self.lacks_identity_files is set. It also stores whether the node is shut out or stranded
+ * (raft/exclusion.h). It runs on the control thread, and reads in libuv's pool. */
 
 struct node;
 
-enum keeper_standing { STANDING_UNKNOWN, STANDING_IN_QUORUM, STANDING_SHUT_OUT };
+enum keeper_standing { STANDING_UNKNOWN, STANDING_IN_QUORUM, STANDING_SHUT_OUT, STANDING_STRANDED };
 
 struct identity_keeper {
     bool is_working; /* The pool reads node->files, so a renewal must wait. */

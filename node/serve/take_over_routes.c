@@ -24,6 +24,7 @@
 #include "node/serve/private.h"
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/events/client_change.h"
 #include "store/catalog/level.h"
 #include "store/catalog/members.h"
 #include "store/catalog/recovery/fence.h"
@@ -42,7 +43,8 @@ struct step {
     const char *directory, *cluster;
     unsigned cluster_level;
     bool lacks_blob_files;
-    json_t *addresses;  /* As in the answer to a survey. */
+    json_t *addresses; /* As in the answer to a survey. */
+    uint64_t client_change_ms;
     struct buffer text; /* The body. */
     json_t *body;       /* NULL if it is not JSON. */
 };
@@ -144,10 +146,11 @@ static enum error survey(struct pool_answer *job)
                                 (json_int_t)log.last_term, "last_index",
                                 (json_int_t)log.progress.last_index, "plan", plan);
         add_readiness(step, &log, job->answer);
-        json_object_update_new(job->answer,
-                               json_pack("{s:I, s:I, s:O}", "members", (json_int_t)log.n_members,
-                                         "process", (json_int_t)step->node->self.started_ms,
-                                         "addresses", step->addresses));
+        json_object_update_new(
+            job->answer,
+            json_pack("{s:I, s:I, s:O, s:I}", "members", (json_int_t)log.n_members, "process",
+                      (json_int_t)step->node->self.started_ms, "addresses", step->addresses,
+                      "client_change_ms", (json_int_t)step->client_change_ms));
     }
     return error;
 }
@@ -247,6 +250,7 @@ static void step_start(struct exchange *exchange, enum error (*run)(struct pool_
     struct step *step = memory_zero(sizeof *step);
     struct repair *repair = exchange_worker(exchange)->content->repair;
     struct repair_status status = {0};
+    struct client_change change;
     struct catalog_txn txn;
 
     if (repair != NULL) {
@@ -256,6 +260,7 @@ static void step_start(struct exchange *exchange, enum error (*run)(struct pool_
     catalog_read(exchange_worker(exchange)->catalog, &txn);
     step->cluster_level = catalog_level(&txn);
     step->addresses = member_addresses(&txn);
+    step->client_change_ms = catalog_last_client_change(&txn, &change) ? change.time_ms : 0;
     catalog_read_end(&txn);
     step->job.run = run;
     step->node = exchange_worker(exchange)->node;

@@ -11,13 +11,8 @@
 #include "store/catalog/table.h"
 #include "store/catalog/table_file.h"
 
-#include <dirent.h>
-#include <lmdb.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
-
-#define PATH_SIZE 600
 
 void catalog_read(struct catalog *catalog, struct catalog_txn *txn)
 {
@@ -147,101 +142,4 @@ struct bytes catalog_next_repository(struct catalog_txn *txn, struct bytes last,
         return bytes_starts_with(name, prefix) ? name : BYTES_NONE;
     }
     return BYTES_NONE;
-}
-
-/* --- from another process --------------------------------------------------------------------- */
-
-/* LMDB lets several processes read one file. A snapshot is restored to a new file with the next
- * number, so the lowest number is the state that the node serves. */
-
-/* The path of the catalog's file; false: none. */
-static bool find_file(const char *directory, char path[PATH_SIZE])
-{
-    unsigned long long number, least = UINT64_MAX;
-    DIR *dir = opendir(directory);
-    const struct dirent *item;
-
-    while (dir != NULL && (item = readdir(dir)) != NULL) {
-        char end[8] = "";
-
-        if (sscanf(item->d_name, TABLE_FILE_PREFIX "%llu%7s", &number, end) == 2 &&
-            strcmp(end, ".mdb") == 0 && number < least) {
-            least = number;
-        }
-    }
-    if (dir != NULL) {
-        closedir(dir);
-    }
-    return least != UINT64_MAX && snprintf(path, PATH_SIZE, "%s/" TABLE_FILE_PREFIX "%llu.mdb",
-                                           directory, least) < PATH_SIZE;
-}
-
-static int count(MDB_txn *txn, enum table table, uint64_t *out)
-{
-    MDB_stat stat;
-    MDB_dbi dbi;
-    int code = mdb_dbi_open(txn, table_name(table), 0, &dbi);
-
-    *out = 0;
-    if (code == MDB_NOTFOUND) {
-        return 0;
-    }
-    code = code == 0 ? mdb_stat(txn, dbi, &stat) : code;
-    *out = code == 0 ? stat.ms_entries : 0;
-    return code;
-}
-
-static int count_all(MDB_env *env, struct catalog_counts *out)
-{
-    const struct {
-        enum table table;
-        uint64_t *out;
-    } wanted[] = {{TABLE_MEMBERS, &out->members},
-                  {TABLE_USERS, &out->users},
-                  {TABLE_REPOSITORIES, &out->repositories},
-                  {TABLE_BLOBS, &out->blobs},
-                  {TABLE_PIPELINES, &out->pipelines}};
-    MDB_txn *txn;
-    int code = mdb_txn_begin(env, NULL, MDB_RDONLY, &txn);
-
-    if (code != 0) {
-        return code;
-    }
-    for (size_t i = 0; i < sizeof wanted / sizeof wanted[0] && code == 0; i++) {
-        code = count(txn, wanted[i].table, wanted[i].out);
-    }
-    mdb_txn_abort(txn);
-    return code;
-}
-
-enum error catalog_peek(const char *directory, bool is_running, struct catalog_counts *out,
-                        struct reason *why)
-{
-    char path[PATH_SIZE], marker[PATH_SIZE];
-    MDB_env *env = NULL;
-    int code;
-
-    *out = (struct catalog_counts){0};
-    snprintf(marker, sizeof marker, "%s/" CATALOG_MARKER, directory);
-    if (!find_file(directory, path) || (!is_running && access(marker, F_OK) != 0)) {
-        return fail(
-            why, ERROR_UNAVAILABLE,
-            "the node was not shut down cleanly, or was never started: start it, then try again");
-    }
-    code = mdb_env_create(&env);
-    if (code == 0) {
-        code = mdb_env_set_maxdbs(env, TABLE_N);
-    }
-    if (code == 0) {
-        code = mdb_env_open(env, path, MDB_NOSUBDIR | MDB_RDONLY | MDB_NOTLS, 0600);
-    }
-    if (code == 0) {
-        code = count_all(env, out);
-    }
-    if (env != NULL) {
-        mdb_env_close(env);
-    }
-    return code == 0 ? OK
-                     : fail(why, ERROR_IO, "cannot read the metadata database %s: %s", path,
-                            mdb_strerror(code));
 }

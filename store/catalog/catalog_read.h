@@ -60,17 +60,4 @@ struct bytes catalog_next_repository(struct catalog_txn *txn, struct bytes last,
  * current command. */
 uint64_t catalog_last_stamp(struct catalog_txn *txn);
 
-/* The number of records in a node's catalog, for a command that runs beside the node or while it is
- * stopped. Only reads the file. */
-
-struct catalog_counts {
-    uint64_t members, users, repositories, blobs, pipelines;
-};
-
-/* directory: the node's meta/. ERROR_UNAVAILABLE: there is no catalog, or the node is not running
- * (is_running) and was not stopped cleanly, so that only its next start rebuilds the catalog.
- * ERROR_IO, ERROR_CORRUPT. */
-enum error catalog_peek(const char *directory, bool is_running, struct catalog_counts *out,
-                        struct reason *why) MUST_USE;
-
 #endif

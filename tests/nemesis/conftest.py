@@ -17,3 +17,18 @@ def nodes():
     yield make
     for one in made:
         one.close()
+
+
+@pytest.fixture(name="made")
+def make_machines():
+    """made(n=3, ...): machines.Machines, stopped and removed after the test."""
+    import machines  # pylint: disable=import-outside-toplevel
+    made = []
+
+    def make(*arguments, **named):
+        made.append(machines.Machines(*arguments, **named))
+        return made[-1]
+
+    yield make
+    for one in made:
+        one.close()

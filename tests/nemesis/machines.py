@@ -3,6 +3,7 @@ systemctl that knows one service. Nodes run as another user than root, as they d
 import contextlib
 import os
 import pathlib
+import re
 import shlex
 import shutil
 import signal
@@ -48,6 +49,11 @@ free_space_mark: 1MiB
 def lacks():
     missing = [tool for tool in ("unshare", "setpriv", "hostname") if not shutil.which(tool)]
     return network.lacks() or (f"{', '.join(missing)} is not installed" if missing else "")
+
+
+def join_line(printed):
+    """The command for the other machines, as printed."""
+    return re.search(r"^ +(caisson cluster join .*)$", printed, re.M).group(1)
 
 
 class Machines(caisson.Cluster):  # pylint: disable=super-init-not-called
@@ -103,6 +109,9 @@ class Machines(caisson.Cluster):  # pylint: disable=super-init-not-called
                               env={**os.environ, **variables}, check=False)
         if check and done.returncode != 0:
             raise AssertionError(f"{command}: {done.returncode}: {done.stdout}{done.stderr}\n{self.log(node)[-3000:]}")
+        if "cluster init" in command:  # It may have made a new one.
+            with contextlib.suppress(FileNotFoundError):
+                self.passwords[node] = (home / "etc" / "caisson" / "admin-password").read_text()
         return done
 
     def install(self, node, binary, config):

@@ -12,6 +12,7 @@
 #include "base/stream/stream.h"
 #include "node/api/cluster/client_addresses.h"
 #include "node/api/cluster/job_view.h"
+#include "node/api/cluster/other_cluster.h"
 #include "node/api/cluster/readiness.h"
 #include "node/content/content.h"
 #include "node/content/repair.h"
@@ -279,7 +280,7 @@ static uint64_t own_troubles(struct worker *worker, const struct consensus_statu
     troubles |= jobs_have_trouble(log) ? TROUBLE_JOB_FAILS : 0;
     troubles |= log->has_damaged_snapshot ? TROUBLE_BAD_SNAPSHOT : 0;
     troubles |= worker->self->refuses_certificate ? TROUBLE_REFUSES_CERTIFICATE : 0;
-    troubles |= readiness_is_shut_out(worker->upkeep->readiness) ? TROUBLE_SHUT_OUT : 0;
+    troubles |= readiness_other_cluster(worker->upkeep->readiness)->trouble;
     troubles |= log->states_differ > 0 ? TROUBLE_STATES_DIFFER : 0;
     troubles |= readiness_has_content(worker->upkeep->readiness) ? 0 : TROUBLE_REPAIR_BACKLOG;
     for (size_t i = 0; i < log->n_members; i++) {

@@ -22,7 +22,6 @@
 /* Invitations. The secret is made here and shown once; the log contains its SHA-256. */
 
 #define TTL_DEFAULT_MS (24ll * 3600 * 1000)
-#define TTL_MAX_MS     (3650LL * 24 * 3600 * 1000)
 
 /* The state of a request. */
 struct invitation {
@@ -53,8 +52,8 @@ static enum error invitation_post(struct api_call *call)
     enum error error = api_check_members(call, place, allowed);
 
     if (error == OK) {
-        error = document_time_count(call->body, place, "ttl_ms", 1, 1000, TTL_MAX_MS, &ttl_ms,
-                                    call->why);
+        error = document_time_count(call->body, place, "ttl_ms", 1, 1000,
+                                    (int64_t)JOIN_TOKEN_TTL_MAX_MS, &ttl_ms, call->why);
     }
     if (error == OK) {
         error = document_int(call->body, place, "uses", 1, UINT32_MAX, &uses, call->why);

@@ -9,6 +9,7 @@
 #include "base/memory.h"
 #include "node/api/cluster/cluster_health.h"
 #include "node/api/cluster/cluster_view.h"
+#include "node/api/cluster/other_cluster.h"
 #include "node/api/cluster/reach.h"
 #include "node/api/cluster/roll_call.h"
 #include "node/content/repair_backlog.h"
@@ -33,12 +34,12 @@
 #define LOOK_LOG_MS     20
 #define LOOK_REACH_MS   250
 #define LOOK_CONTENT_MS 1000
+#define LOOK_SAFE_MS    2000
 /* Members call again at least once a second. Until then, a silent one may well be running. */
 #define HEAR_MS 1250u
 /* Longer than a cache of names keeps an old address: 30 seconds in Kubernetes. */
 #define REACH_PATIENCE_MS 45000u
 #define STAND_IN_MS       10000u
-#define SEARCH_MS         3000u
 #define COMPLAIN_MS       30000u
 #define COMPLAIN_AGAIN_MS 300000u
 
@@ -72,20 +73,17 @@ struct readiness {
     struct worker *worker;
     struct periodic job;
     struct roll_call call;
+    struct other_cluster other_cluster;
     struct repair_backlog backlog;
     uint64_t reach_since_ms; /* When it first asked the members; 0: not yet. */
     uint64_t alone_since_ms; /* Since when no other member is safe; 0: one is. */
     uint64_t links_since_ms; /* When it first checked its links; 0: not yet. */
-    uint64_t search_ms;      /* When it next looks for another cluster. */
-    bool is_searching;       /* The roll call is that search. */
     bool is_past_links;
-    bool is_shut_out;
     enum wait wait; /* The kind of `missing`. */
     struct complaints complaints;
     uv_mutex_t lock; /* For the fields below; the job reads them without it. */
     enum stage stage;
-    struct reason missing;     /* For the next stage. "": nothing that can be had now. */
-    struct reason left_behind; /* See readiness_is_left_behind(). "": it is not. */
+    struct reason missing; /* For the next stage. "": nothing that can be had now. */
 };
 
 /* Tests let the failpoint shorten the waits. */
@@ -270,95 +268,6 @@ static uint64_t look_at_content(struct readiness *readiness, const struct consen
     return LOOK_CONTENT_MS;
 }
 
-/* --- another cluster -------------------------------------------------------------------------- */
-
-static bool is_foreign(const struct roll_call *call, uint64_t member)
-{
-    for (size_t i = 0; i < call->n; i++) {
-        if (call->replies[i].member == member) {
-            return call->replies[i].is_foreign;
-        }
-    }
-    return false;
-}
-
-/* Returns true if the voters that this node can still trust are too few for a quorum. */
-static bool are_most_foreign(const struct roll_call *call, const struct consensus_status *log)
-{
-    size_t n_voters = 0, n_foreign = 0;
-
-    for (size_t i = 0; i < log->n_members; i++) {
-        bool is_voter = log->members[i].role == MEMBER_VOTER;
-
-        n_voters += is_voter;
-        n_foreign += is_voter && is_foreign(call, log->members[i].member.id);
-    }
-    return n_foreign > 0 && n_voters - n_foreign <= n_voters / 2;
-}
-
-static void take_search(struct readiness *readiness, const struct consensus_status *log)
-{
-    const char *name = readiness->worker->self->name;
-    struct reason found = {""};
-    struct member_record member;
-    struct catalog_txn txn;
-
-    readiness->is_shut_out = !log->has_quorum && are_most_foreign(&readiness->call, log);
-    catalog_read(readiness->worker->catalog, &txn);
-    MEMBER_FOR_EACH (member, &txn) {
-        if (!log->has_quorum && found.text[0] == '\0' && is_foreign(&readiness->call, member.id)) {
-            snprintf(found.text, sizeof found.text,
-                     "another cluster runs at the address of " BYTES_FMT ", or has shut this node "
-                     "out: if the cluster was restored or recovered without %s, or `caisson ca "
-                     "forget --force` was run, run `caisson cluster join --keep-content` on the "
-                     "machine of %s",
-                     BYTES_ARG(member.name), name, name);
-        }
-    }
-    catalog_read_end(&txn);
-    if (found.text[0] != '\0' && readiness->left_behind.text[0] == '\0') {
-        LOG_WARN("%s", found.text);
-    }
-    uv_mutex_lock(&readiness->lock);
-    readiness->left_behind = found;
-    uv_mutex_unlock(&readiness->lock);
-}
-
-/* A node that was off during a restore only notices that it has no quorum. The new cluster cannot
- * report it, because the node rejects that cluster's certificates before it shows its own. Returns
- * true while the search occupies the roll call. */
-static bool search_other_cluster(struct readiness *readiness, const struct consensus_status *log)
-{
-    uint64_t now = clock_monotonic_ms();
-
-    if (readiness->is_searching && roll_call_take(&readiness->call)) {
-        readiness->is_searching = false;
-        readiness->search_ms = now + SEARCH_MS;
-        take_search(readiness, log);
-    } else if (log->has_quorum && readiness->is_searching) {
-        roll_call_cancel(&readiness->call);
-    } else if (log->has_quorum && readiness->left_behind.text[0] != '\0') {
-        take_search(readiness, log);
-    } else if (!log->has_quorum && readiness->reach_since_ms == 0 && now >= readiness->search_ms) {
-        readiness->is_searching = true;
-        roll_call_start(&readiness->call, "/internal/v1/ping");
-    }
-    return readiness->is_searching;
-}
-
-bool readiness_is_left_behind(struct readiness *readiness, struct reason *out)
-{
-    uv_mutex_lock(&readiness->lock);
-    *out = readiness->left_behind;
-    uv_mutex_unlock(&readiness->lock);
-    return out->text[0] != '\0';
-}
-
-bool readiness_is_shut_out(const struct readiness *readiness)
-{
-    return readiness->is_shut_out;
-}
-
 /* --- the job ---------------------------------------------------------------------------------- */
 
 /* The kind of what missing_of_log() found. */
@@ -392,8 +301,13 @@ static void tick(struct periodic *job)
     const char *missing;
 
     control_status(readiness->worker->control, &log);
+    other_cluster_tick(&readiness->other_cluster, &log);
+    if (readiness->stage == STAGE_SAFE) {
+        periodic_after(job, LOOK_SAFE_MS);
+        return;
+    }
     missing = missing_of_log(readiness->worker, &log);
-    if (!search_other_cluster(readiness, &log) && missing == NULL) {
+    if (missing == NULL) {
         next_ms = readiness->stage == STAGE_STARTED ? look_at_reach(readiness, &log)
                                                     : look_at_content(readiness, &log);
     }
@@ -402,9 +316,7 @@ static void tick(struct periodic *job)
     } else if (next_ms > 0) {
         complain(readiness, readiness->wait, readiness->missing.text);
     }
-    if (readiness->stage != STAGE_SAFE) {
-        periodic_after(job, next_ms);
-    }
+    periodic_after(job, next_ms);
 }
 
 struct readiness *readiness_open(struct worker *first)
@@ -412,12 +324,12 @@ struct readiness *readiness_open(struct worker *first)
     struct readiness *readiness = memory_zero(sizeof *readiness);
 
     readiness->worker = first;
-    readiness->search_ms = clock_monotonic_ms() + SEARCH_MS;
     CHECK(uv_mutex_init(&readiness->lock) == 0);
     publish(readiness, STAGE_STARTED, WAIT_CHECK,
             "checking whether the other nodes can reach this node");
     periodic_open(&readiness->job, JOB_READINESS, first, tick, NULL);
     roll_call_init(&readiness->call, first, &readiness->job);
+    other_cluster_init(&readiness->other_cluster, first, &readiness->job);
     repair_backlog_init(&readiness->backlog, first);
     periodic_after(&readiness->job, 0);
     return readiness;
@@ -427,11 +339,13 @@ void readiness_close(struct readiness *readiness, void (*closed_cb)(void *data),
 {
     periodic_close(&readiness->job, closed_cb, data);
     roll_call_cancel(&readiness->call);
+    other_cluster_cancel(&readiness->other_cluster);
 }
 
 void readiness_release(struct readiness *readiness)
 {
     if (readiness != NULL) {
+        other_cluster_release(&readiness->other_cluster);
         uv_mutex_destroy(&readiness->lock);
         free(readiness);
     }
@@ -440,6 +354,11 @@ void readiness_release(struct readiness *readiness)
 bool readiness_has_content(const struct readiness *readiness)
 {
     return readiness->stage == STAGE_SAFE;
+}
+
+struct other_cluster *readiness_other_cluster(struct readiness *readiness)
+{
+    return &readiness->other_cluster;
 }
 
 /* --- the answer ------------------------------------------------------------------------------- */
@@ -463,9 +382,7 @@ static bool has_reached(struct worker *worker, enum stage wanted, struct reason 
         /* Behind a load balancer, the reader cannot tell whose disk it is. */
         snprintf(out->text, sizeof out->text, "%s: %s", worker->self->name,
                  health_text(log.health));
-    } else if (!is_stopping && !is_good && readiness->left_behind.text[0] != '\0') {
-        *out = readiness->left_behind;
-    } else {
+    } else if (is_stopping || is_good || !other_cluster_warning(&readiness->other_cluster, out)) {
         snprintf(out->text, sizeof out->text, "%s", text);
     }
     out->code = is_stopping || log.has_quorum ? REASON_UNAVAILABLE : REASON_NO_QUORUM;

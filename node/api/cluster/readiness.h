@@ -14,11 +14,11 @@
  * Neither stage waits for what cannot be had, and other problems of the cluster do not count:
  * Kubernetes sends no clients to a node that is not safe.
  *
- * One per node: a job of the first worker, which ends its work when the node is safe. */
+ * One per node: a job of the first worker. */
 
 struct exchange;
+struct other_cluster;
 struct readiness;
-struct reason;
 struct worker;
 
 struct readiness *readiness_open(struct worker *first);
@@ -30,14 +30,8 @@ void readiness_release(struct readiness *readiness);
 /* Has this node stopped waiting for content from before its start? On the first worker. */
 bool readiness_has_content(const struct readiness *readiness);
 
-/* True if this node has had no quorum since its start, and finds another cluster at the address of
- * a member, as it does if it was off during a restore. out then says so, and what to do. On any
- * worker. */
-bool readiness_is_left_behind(struct readiness *readiness, struct reason *out);
-
-/* True if so many voters are of that kind that this node cannot get a quorum. On the first
- * worker. */
-bool readiness_is_shut_out(const struct readiness *readiness);
+/* Its search for another cluster (node/api/cluster/other_cluster.h). */
+struct other_cluster *readiness_other_cluster(struct readiness *readiness);
 
 /* The answer of /readyz, on any worker: 200, or 503 with one line that says what is missing. */
 void readiness_answer(struct exchange *exchange);

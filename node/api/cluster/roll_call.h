@@ -30,7 +30,8 @@ struct roll_call {
     bool is_started;
 };
 
-/* The requests count as work of the job, which runs on this worker and has no other work. */
+/* The requests count as work of the job, which runs on this worker. Replies are taken only
+ * when the job has no work at all. */
 void roll_call_init(struct roll_call *call, struct worker *worker, struct periodic *job);
 /* Does nothing until the last call's replies were taken. */
 void roll_call_start(struct roll_call *call, const char *target);

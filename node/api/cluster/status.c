@@ -4,6 +4,7 @@
 #include "node/api/cluster/cluster_view.h"
 #include "node/api/cluster/job_view.h"
 #include "node/api/cluster/lost_changes.h"
+#include "node/api/cluster/other_cluster.h"
 #include "node/api/cluster/readiness.h"
 #include "node/api/cluster/site_view.h"
 #include "node/api/cluster/take_over.h"
@@ -39,7 +40,8 @@ static void handle_cluster(struct exchange *exchange)
     }
     json_object_set_new(answer, "metrics_login",
                         json_boolean(exchange_status_needs_login(exchange)));
-    if (readiness_is_left_behind(exchange_worker(exchange)->upkeep->readiness, &why)) {
+    if (other_cluster_warning(readiness_other_cluster(exchange_worker(exchange)->upkeep->readiness),
+                              &why)) {
         cluster_add_warning(answer, "other-cluster", json_string(why.text));
     }
     /* Command lines of version 0.8 expect the warnings about the fence to be the last ones. */

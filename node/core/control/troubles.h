@@ -22,6 +22,7 @@ enum trouble {
     TROUBLE_REFUSES_CERTIFICATE = 1 << 13, /* It cannot load its new certificate for clients. */
     TROUBLE_SHUT_OUT = 1 << 14,     /* See EXCLUSION_SHUT_OUT. Only the member itself hears this. */
     TROUBLE_PORTS_DIFFER = 1 << 15, /* Its failed probes are not all at the same port. */
+    TROUBLE_STRANDED = 1 << 16,     /* See EXCLUSION_STRANDED. Only the member itself hears this. */
 };
 
 /* For link_fault.port, in the order in which a member tries them. */

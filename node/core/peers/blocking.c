@@ -114,6 +114,7 @@ void blocking_begin(struct blocking *http, const struct blocking_request *reques
         curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
         curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
     }
+    curl_easy_setopt(easy, CURLOPT_CERTINFO, (long)request->wants_certificate);
     curl_easy_setopt(easy, CURLOPT_USERAGENT, request->agent);
     if (request->silence_s > 0) {
         curl_easy_setopt(easy, CURLOPT_LOW_SPEED_LIMIT, 1L);
@@ -281,4 +282,21 @@ char *blocking_answer_url(const struct blocking *http)
 
     curl_easy_getinfo(http->easy, CURLINFO_EFFECTIVE_URL, &url);
     return node_name_own_url(http->dial.node, url != NULL ? url : "");
+}
+
+struct bytes blocking_certificate(const struct blocking *http)
+{
+    static const char label[] = "Cert:";
+    struct curl_certinfo *chain = NULL;
+
+    if (curl_easy_getinfo(http->easy, CURLINFO_CERTINFO, &chain) != CURLE_OK ||
+        chain->num_of_certs == 0) {
+        return BYTES_NONE;
+    }
+    for (const struct curl_slist *field = chain->certinfo[0]; field != NULL; field = field->next) {
+        if (strncmp(field->data, label, sizeof label - 1) == 0) {
+            return bytes_of_string(field->data + sizeof label - 1);
+        }
+    }
+    return BYTES_NONE;
 }

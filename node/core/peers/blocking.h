@@ -49,6 +49,7 @@ struct blocking_request {
     const char *agent;           /* User-Agent; NULL: none. */
     const char *ca_file;         /* NULL: the system's CAs. */
     bool trusts_anybody;         /* Accept any certificate: only for requests without a secret. */
+    bool wants_certificate;      /* See blocking_certificate(). */
     bool is_direct;              /* Use no proxy. */
     bool is_http_1;              /* Offer no HTTP/2. */
     bool has_alternative;        /* See struct dial_options. */
@@ -90,5 +91,8 @@ const char *blocking_symptom(const struct blocking *http);
 const char *blocking_answer_header(const struct blocking *http, const char *name, size_t i);
 /* The URL that gave the answer, after any redirects. The caller frees it. */
 char *blocking_answer_url(const struct blocking *http);
+/* The server's certificate in PEM, valid until the next request. It is empty unless the request had
+ * wants_certificate, and made a new TLS connection. */
+struct bytes blocking_certificate(const struct blocking *http);
 
 #endif

@@ -69,6 +69,13 @@ static bool unpack_digest_if_any(struct unpacker *in, struct digest *out)
     return true;
 }
 
+struct table_cursor event_log_cursor_back(struct catalog_txn *txn)
+{
+    struct table_key end = key_of(UINT64_MAX);
+
+    return table_cursor_back(txn, TABLE_EVENTS, table_key_view(&end), 0);
+}
+
 bool event_log_next(struct table_cursor *cursor, struct event_record *out)
 {
     struct unpacker in;

@@ -41,6 +41,10 @@ bool event_log_takes(const char *action);
 /* The events with numbers above after, oldest first. */
 #define EVENT_FOR_EACH(event, txn, after)                                                          \
     RECORD_FOR_EACH (event, event_log_cursor(txn, after), event_log_next)
+/* All events, newest first. */
+#define EVENT_FOR_EACH_BACK(event, txn)                                                            \
+    RECORD_FOR_EACH (event, event_log_cursor_back(txn), event_log_next)
+struct table_cursor event_log_cursor_back(struct catalog_txn *txn);
 struct table_cursor event_log_cursor(struct catalog_txn *txn, uint64_t after);
 bool event_log_next(struct table_cursor *cursor, struct event_record *out);
 

@@ -344,7 +344,7 @@ def test_nodes_with_one_name_and_one_certificate(cluster, folder):
                                 for word in (option, f"127.0.0.1:{ports[0] + 100 * offset}")))
         restart(1)
         restart(3)
-        advice = "another cluster runs at the address of node-1, or has shut this node out: if the cluster was restored"
+        advice = "node-3 is stranded: an unrelated cluster runs at the address of node-1. This node may have the only"
         caisson.wait_until(lambda: advice in person.call(program, "health", "--config", folder / "3.yaml").stderr, 60,
                            "the old node says why it is not ready")
         caisson.wait_until(lambda: f"WARNING: {advice}" in person.call(program, "status", *admin).stdout, 60, advice)

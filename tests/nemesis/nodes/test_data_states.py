@@ -36,9 +36,9 @@ class Ward(machines.Machines):
         self.images = {}
         for node in self.all():
             (self.config(node).parent / "secret").write_text("s" * 32)
-            self.passwords[node] = self.passwords[1]
         self.stop(SPARE)
         self.run(1, "caisson cluster init")
+        self.passwords = dict.fromkeys(self.all(), self.passwords[1])
         self.step_outside()
         for node in (2, PATIENT):
             self.advised(node, "caisson cluster join --peer PEER --token TOKEN")
@@ -193,7 +193,7 @@ def shut_out(ward):
 # By state: the words that name it, and what some commands say instead. None stands for a node that keeps running.
 STATES = {
     usable: ("", {"serve": None, "check": "is valid", "doctor": "ready for the node to start",
-                  "init": "already has 3 nodes", "join": "already a node", "recover": "old cluster still works",
+                  "init": "already a node", "join": "already a node", "recover": "old cluster still works",
                   "chart": "has a node"}),
     empty: ("is the disk mounted?", {"init": "+ node host-3", "join": "+ node host-3", "chart": "joining cluster"}),
     unmounted: ("is not mounted", {}),

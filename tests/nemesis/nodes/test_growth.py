@@ -10,28 +10,11 @@ import caisson
 import harness
 import ldap_server
 import machines
+from machines import join_line
 
 pytestmark = pytest.mark.skipif(bool(machines.lacks()), reason=machines.lacks() or "-")
 
 IMAGES = range(4)
-
-
-@pytest.fixture(name="made")
-def make_machines():
-    made = []
-
-    def make(*arguments, **named):
-        made.append(machines.Machines(*arguments, **named))
-        return made[-1]
-
-    yield make
-    for one in made:
-        one.close()
-
-
-def join_line(printed):
-    """The command for the other machines, as printed."""
-    return re.search(r"^ +(caisson cluster join .*)$", printed, re.M).group(1)
 
 
 def push_all(them, node):
@@ -401,8 +384,8 @@ def test_growth__a_crash_at_any_step(made):
     for node in (1, 2):
         them.run(node, "systemctl stop caisson.service")
         them.save(node)
-    # Three files are written: the token, the configuration and the identity.
-    for point in [f"durable.{when}_rename kill {n}" for n in (1, 2, 3) for when in ("before", "after")]:
+    # Four files are written: the token for the log and for a repeat, the configuration and the identity.
+    for point in [f"durable.{when}_rename kill {n}" for n in (1, 2, 3, 4) for when in ("before", "after")]:
         them.restore(1)
         crash(them, 1, "caisson cluster init", point)
         them.run(1, "systemctl start caisson.service")

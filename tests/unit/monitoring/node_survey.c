@@ -318,11 +318,44 @@ static void test_survey__needs_a_catalog_a_snapshot_and_two_segments(void **stat
     test_directory_remove(&directory);
 }
 
+static void test_survey__the_last_change_by_a_client_decides_before_the_term(void **state)
+{
+    /* This member's log ends with entry 50 of term 5. A change of 0 is unknown. */
+    static const struct {
+        uint64_t own_change, terms[2], changes[2];
+        int newer; /* -1: none. */
+    } cases[] = {
+        {100, {9, 9}, {90, 90}, -1},   {100, {4, 9}, {110, 90}, 0},  {100, {9, 4}, {90, 110}, 1},
+        {100, {9, 4}, {110, 120}, 1},  {100, {4, 9}, {120, 110}, 0}, {100, {4, 9}, {100, 100}, 1},
+        {100, {4, 4}, {100, 100}, -1}, {100, {9, 9}, {90, 0}, 1},    {100, {4, 4}, {0, 0}, -1},
+        {0, {4, 4}, {110, 120}, -1},   {0, {9, 4}, {110, 110}, 0},   {100, {6, 9}, {110, 110}, 1},
+    };
+    const struct log_end own = {.term = 5, .index = 50};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct member_call calls[3] = {0}; /* The third does not answer. */
+        const struct member_call *found;
+
+        for (size_t k = 0; k < 2; k++) {
+            calls[k].answer = json_pack("{s:I, s:i, s:I}", "last_term",
+                                        (json_int_t)cases[i].terms[k], "last_index", 40,
+                                        "client_change_ms", (json_int_t)cases[i].changes[k]);
+        }
+        found = survey_find_newer_data(calls, 3, &own, cases[i].own_change);
+        if ((found != NULL ? found - calls : -1) != cases[i].newer) {
+            fail_msg("case %zu", i);
+        }
+        member_calls_release(calls, 3);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_survey__no_acknowledged_entry_within_reach_is_given_up),
         cmocka_unit_test(test_survey__only_entries_before_the_index_count),
+        cmocka_unit_test(test_survey__the_last_change_by_a_client_decides_before_the_term),
         cmocka_unit_test(test_survey__a_state_of_unknown_term_is_not_behind_its_own_entries),
         cmocka_unit_test(test_survey__the_refusal_has_a_command_that_can_be_pasted),
         cmocka_unit_test(test_survey__a_member_with_a_damaged_log_is_never_the_founder),

@@ -1,6 +1,8 @@
 #include "cli/cluster/resident.h"
 #include "tests/lib/test.h"
 
+#include <string.h>
+
 static struct resident resident_of(enum data_kind data, unsigned bits)
 {
     struct resident resident = {
@@ -51,7 +53,7 @@ static void test_join__loses_nothing_and_ignores_nothing(void **state)
     size_t n_accepted = 0;
 
     (void)state;
-    for (enum data_kind data = DATA_EMPTY; data <= DATA_CONTRADICTED; data++) {
+    for (enum data_kind data = DATA_EMPTY; data <= DATA_STRANDED; data++) {
         for (unsigned bits = 0; bits < 128; bits++) {
             const struct resident resident = resident_of(data, bits);
             struct node_identity wanted = resident.data_state.identity;
@@ -72,10 +74,39 @@ static void test_join__loses_nothing_and_ignores_nothing(void **state)
     assert_true(n_accepted > 0);
 }
 
+/* No refusal may lead to the loss of a node, unless the other cluster has proved its descent. */
+static void test_join__tells_a_stranger_how_to_keep_its_data(void **state)
+{
+    static const struct {
+        bool is_alone, has_successor;
+        const char *advice, *wrong;
+    } cases[] = {
+        {false, false, "caisson cluster recover --data-dir data", "--keep-content"},
+        {true, false, "caisson cluster init", "--keep-content"},
+        {false, true, "--keep-content", "recover"},
+        {true, true, "--keep-content", "init"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct resident resident = resident_of(DATA_MEMBER, 0);
+        enum resident_fate fate;
+        struct reason why;
+
+        resident.is_alone = cases[i].is_alone;
+        resident.has_successor = cases[i].has_successor;
+        assert_int_equal(resident_decide(&resident, &resident.data_state.identity, &fate, &why),
+                         ERROR_EXISTS);
+        assert_non_null(strstr(why.text, cases[i].advice));
+        assert_null(strstr(why.text, cases[i].wrong));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_join__loses_nothing_and_ignores_nothing),
+        cmocka_unit_test(test_join__tells_a_stranger_how_to_keep_its_data),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -39,8 +39,8 @@ static enum data_kind state_of(const char *directory)
 static void test_data_state__names_the_most_serious_exclusion(void **state)
 {
     static const enum data_kind states[EXCLUSION_N] = {
-        DATA_MEMBER,   DATA_CONTRADICTED, DATA_DELETED, DATA_CLONED,
-        DATA_REVERTED, DATA_DAMAGED,      DATA_SHUT_OUT};
+        DATA_MEMBER,   DATA_CONTRADICTED, DATA_DELETED,  DATA_CLONED,
+        DATA_REVERTED, DATA_DAMAGED,      DATA_SHUT_OUT, DATA_STRANDED};
     struct test_directory directory;
 
     (void)state;

@@ -85,12 +85,43 @@ static void test_config_edit__refusals_change_nothing(void **state)
     }
 }
 
+static void test_config_edit__a_list_leaves_the_rest_of_its_section(void **state)
+{
+    static const char *const cases[][2] = {
+        {"name: a\n", "name: a\njoin: {peers: [n]}\n"},
+        {"join: {}\n", "join: {peers: [n]}\n"},
+        {"join: {token: t} # ours\n", "join: {peers: [n], token: t} # ours\n"},
+        {"join: {token: t, peers: [a, b]}\n", "join: {token: t, peers: [n]}\n"},
+        {"join: {peers: a}\n", "join: {peers: [n]}\n"},
+        {"join:\r\n  token: t\r\n", "join:\r\n  peers: [n]\r\n  token: t\r\n"},
+        {"join:\n  peers:\n  - a\n  - b\n\n  # ours\n  token: t\n",
+         "join:\n  peers: [n]\n\n  # ours\n  token: t\n"},
+        {"join: {token: t}\njoin: {peers: [a]}\n", "join: {token: t}\njoin: {peers: [n]}\n"},
+        {"join: {peers: [a]}\njoin: {token: t}\n", "join: {peers: [n]}\njoin: {token: t}\n"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct reason why;
+        struct buffer text;
+
+        buffer_init(&text, TEXT_MAX);
+        buffer_append_string(&text, cases[i][0]);
+        for (unsigned round = 0; round < 2; round++) {
+            assert_int_equal(config_edit_set_list(&text, "join", "peers", "[n]", &why), OK);
+            assert_string_equal(buffer_string(&text), cases[i][1]);
+        }
+        buffer_release(&text);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_config_edit__only_the_value_changes),
         cmocka_unit_test(test_config_edit__files_as_editors_save_them),
         cmocka_unit_test(test_config_edit__a_new_key_gets_a_line),
+        cmocka_unit_test(test_config_edit__a_list_leaves_the_rest_of_its_section),
         cmocka_unit_test(test_config_edit__refusals_change_nothing),
     };
 
