@@ -74,7 +74,8 @@ UNIT_FILES = find("unit/*/*.c")
 END_TO_END_FILES = find("nemesis/*/test_*.py") | find("released/test_*.py") | find("cluster/*/test_*.py")
 FEATURES = sorted({path.split("/")[2] for path in [*UNIT_FILES.values(), *find("*/*/test_*.py").values()]})
 # Each of these takes minutes, so a late start would leave the cores idle.
-LONGEST_FILES = ("test_manual", "test_take_over", "test_page", "test_drill", "test_production", "test_upgrades")
+LONGEST_FILES = ("test_manual", "test_take_over", "test_page", "test_drill", "test_production", "test_upgrades",
+                 "test_ansible")
 
 
 def named(names: str) -> list[str]:
@@ -168,6 +169,7 @@ CI = {
         CONFIGURE,
         Together([*SOURCE_CHECKS, Check("every test belongs to a part", "scripts/check-parts"),
                   Check("the workflow for GitHub", "scripts/check-workflow"),
+                  Check("the Ansible playbook", "env --chdir scripts/packaging/ansible ansible-lint --nocolor"),
                   Check("headers stand alone", "scripts/check-headers")]),
         Pytest(named("test_manual_text::test_links_are_alive_also_when_installed"), workers=1),
         Check("clang-tidy and cppcheck on new code", "scripts/check-tidy --new")]),

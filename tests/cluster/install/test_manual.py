@@ -14,8 +14,8 @@ import pip_tool
 import rights
 
 # after_demo.py runs the README, because its example needs the cluster of the demo. test_production.py runs the
-# pages that need the cluster of the checklist.
-ELSEWHERE = {caisson.ROOT / page for page in ("README.md", *manual.PRODUCTION)}
+# pages that need the cluster of the checklist, and test_ansible.py runs the playbook.
+ELSEWHERE = {caisson.ROOT / page for page in ("README.md", "docs/install/ansible.md", *manual.PRODUCTION)}
 # A page whose steps skip every command would pass without checking anything. Its steps say which test covers it.
 PAGES = [str(page.relative_to(caisson.ROOT)) for page in manual.pages()
          if manual.steps_of(page).exists() and page not in ELSEWHERE

@@ -96,8 +96,11 @@ def check_release(folder, images):
     assert sums == {path.name: hashlib.sha256(path.read_bytes()).hexdigest() for path in folder.iterdir()
                     if path.name != "SHA256SUMS"}
     assert sorted(re.sub(r"\d+\.\d+\.\d+(\+[\w.]+?(?=_))?", "V", name) for name in sums) == [
-        "caisson-V-image.tar", "caisson-V.tgz", "caisson-cli_V_all.deb", "caisson-linux-amd64", "caisson-linux-arm64",
-        "caisson_V_amd64.deb", "caisson_V_arm64.deb"]
+        "caisson-V-image.tar", "caisson-V.tgz", "caisson-ansible-V.tar.gz", "caisson-cli_V_all.deb",
+        "caisson-linux-amd64", "caisson-linux-arm64", "caisson_V_amd64.deb", "caisson_V_arm64.deb"]
+    (playbook,) = folder.glob("caisson-ansible-*")
+    assert {"caisson-ansible/site.yml", "caisson-ansible/roles/caisson/tasks/main.yml"} <= set(
+        run("tar", "-tf", playbook).stdout.split())
     (archive,) = folder.glob("*-image.tar")
     run("skopeo", "copy", "--all", f"oci-archive:{archive}:caisson", f"oci:{folder / 'copy'}:caisson")
     assert files_of_image(folder / "copy") == images

@@ -3,92 +3,23 @@
 The machines are those of production.sh. The tests run in the order of this file, and each continues with the cluster
 that the one before has left. With -k, a page runs right after the checklist, but the outage needs the pages on
 monitoring and Jenkins."""
-import contextlib
-import os
-import re
-import shutil
-import subprocess
-
 import pytest
 
 import caisson
-import crashes
 import manual
 import rights
+from workstation import open_workstation, output_or_skip
 
 pytestmark = [pytest.mark.long, rights.needs_namespaces]
 
 CHECKLIST, *GUIDES = manual.PRODUCTION
 BEFORE_THE_OUTAGE = GUIDES.index("docs/operate/backup.md")
 LAST_OPEN_PACKAGE = "27f0624ffa45c00db1964fdcf6b2985bc07f7e53"  # Its configuration has `open: loopback`.
-EXIT_SKIPPED = 77
-# Runs each script that arrives on the standard input, and removes the machines when that is closed.
-WORKSTATION = r"""
-. tests/manual/machines/production.sh
-prepare_workstation
-while IFS= read -r -d '' commands; do
-    (cd "$checkout" && timeout 600 bash -c "$commands" </dev/null)
-    code=$?
-    save_journal $(running)
-    echo "@@ journal"
-    cat /tmp/journal 2>/dev/null
-    : >/tmp/journal
-    echo "@@ ended with $code"
-done
-destroy $(running)
-"""
-KILLED_BY_A_FAULT = re.compile(r"Main process exited, code=\w+, status=\d+/(ABRT|BUS|FPE|ILL|SEGV|SYS|TRAP)")
-
-
-class Workstation:
-    def __init__(self, place):
-        self.process = subprocess.Popen(  # pylint: disable=consider-using-with
-            manual.sandbox(place, ["nginx:1.27"], WORKSTATION), stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT, text=True, errors="replace", start_new_session=True)
-
-    def run(self, parts):
-        self.process.stdin.write(manual.script(parts) + "\0")
-        self.process.stdin.flush()
-        lines = []
-        while (line := self.process.stdout.readline()) and not line.startswith("@@ ended with "):
-            lines.append(line)
-        printed, _, journal = "".join(lines).partition("@@ journal\n")
-        crashes.check_output("the journal", journal)
-        for found in KILLED_BY_A_FAULT.finditer(journal):
-            crashes.add_finding(f"the journal: {found[0]}")
-        if line != "@@ ended with 0\n":
-            pytest.fail(f"{printed[-4000:]}{line}\nThe end of the journal:\n{journal[-3000:]}", pytrace=False)
-        manual.check_output(parts, printed)
-
-    def follow(self, page):
-        self.run(manual.with_steps(caisson.ROOT / page)[0])
-
-    def type(self, commands):
-        self.run([manual.Block(0, "hidden", "", f". tests/manual/machines/production.sh\n{commands}")])
-
-    def close(self):
-        rest, _ = self.process.communicate(timeout=120)
-        assert self.process.returncode == 0, rest
-
-
-def output_or_skip(*command):
-    done = subprocess.run(command, capture_output=True, text=True, timeout=1100, check=False)
-    if done.returncode == EXIT_SKIPPED:
-        pytest.skip((done.stdout + done.stderr).splitlines()[-1])
-    assert done.returncode == 0, done.stdout + done.stderr
-    return done.stdout.strip()
 
 
 @pytest.fixture(scope="module")
 def workstation(tmp_path_factory):
-    for program in ("buildah", "iptables", "mkfs.ext4", "prometheus"):
-        if not shutil.which(program):
-            pytest.skip(f"{program} is not installed (scripts/setup --long)")
-    if not os.access("/dev/loop-control", os.W_OK):
-        pytest.skip("this machine has no loop devices for the data disks")
-    place = tmp_path_factory.mktemp("production")
-    output_or_skip(caisson.ROOT / "tests/package/boot", "/", place, "true")
-    with contextlib.closing(Workstation(place)) as opened:
+    with open_workstation(tmp_path_factory.mktemp("production"), "buildah") as opened:
         opened.follow(CHECKLIST)
         yield opened
 

@@ -148,6 +148,21 @@ copy_to() { # NUMBER FILE...
     cp "${@:2}" "/proc/$(<"$hardware/$1.pid")/root/root/"
 }
 
+# The program under test is packaged as it is. In caisson-cli, it stands for the static build, which would have to be
+# compiled first.
+make_packages() {
+    mkdir -p $given/packages /tmp/cli/DEBIAN
+    cp "$checkout/$(DPKG_DEB_COMPRESSOR_TYPE=none "$checkout/scripts/package" --no-build)" $given/packages
+    install -D "$CAISSON" "/tmp/cli/usr/lib/caisson/cli/caisson-linux-$(dpkg --print-architecture)"
+    sed '/^Built-Using/d; s/@[A-Z]*@/1/' "$checkout/scripts/packaging/debian/cli.control.in" >/tmp/cli/DEBIAN/control
+    dpkg-deb --root-owner-group -Znone --build /tmp/cli $given/packages
+}
+
+make_certificate() { # From a new CA, which this workstation trusts.
+    eval "$(block install/tls.md 'openssl req')" 2>/dev/null
+    cat ca.crt >>/etc/ssl/certs/ca-certificates.crt
+}
+
 install_packages() { # NUMBER...: with the certificate, as the checklist says
     local number
     for number; do

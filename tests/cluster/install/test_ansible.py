@@ -1,0 +1,116 @@
+"""Runs the real playbook against machines with systemd and the real packages, while clients push and pull.
+
+The tests run in the order of this file, and each continues with the cluster that the one before has left."""
+import pytest
+
+import caisson
+import manual
+import rights
+from workstation import open_workstation, output_or_skip
+
+pytestmark = [pytest.mark.long, rights.needs_namespaces]
+
+
+@pytest.fixture(scope="module", name="shell")
+def _shell(tmp_path_factory):
+    with open_workstation(tmp_path_factory.mktemp("ansible"), "ansible-playbook") as opened:
+        opened.follow("docs/install/ansible.md")
+        yield lambda commands: opened.run(
+            [manual.Block(0, "hidden", "", f". tests/manual/machines/ansible.sh\n{commands}")])
+
+
+def test_a_second_run_changes_nothing(shell):
+    shell("""
+        start_clients
+        changes_nothing""")
+
+
+def test_a_new_certificate_settings_and_prometheus(shell):
+    shell("""
+        processes >before
+        make_certificate
+        mkdir settings
+        printf 'kind: group\\nname: web\\n' >settings/web.yaml
+        printf '    caisson_settings: settings\\n    caisson_ca: ca.crt\\n' >>inventory.yml
+        playbook
+        processes | diff before -
+        for number in 1 2 3; do
+            curl -fsS --cacert ca.crt --resolve registry.example:5000:10.0.0.$number https://registry.example:5000/readyz
+        done
+        caisson group show web
+        cmp prometheus/caisson.rules.yml $checkout/scripts/packaging/monitoring/caisson.rules.yml
+        cmp prometheus/dashboard.json $checkout/scripts/packaging/monitoring/dashboard.json
+        cp prometheus/* .
+        echo 'global: {scrape_interval: 1s}' >>prometheus.yml
+        start_prometheus
+        within 30 ask_prometheus 'count(up{job="caisson"} == 1) == 3'""")
+
+
+def test_the_first_machine_is_rebuilt_and_a_fourth_is_added(shell):
+    shell("""
+        cp prometheus/prometheus.key earlier.key
+        rebuild 1
+        boot_offline 4
+        sed -i 's/^    node-3:/&\\n    node-4:/' inventory.yml
+        playbook
+        is_healthy 4
+        cmp earlier.key prometheus/prometheus.key
+        on 1 'caisson backup verify /var/backups/caisson'
+        on 1 'caisson node delete node-4 --yes'
+        within 60 is_healthy
+        destroy 4
+        sed -i /node-4/d inventory.yml
+        stop_clients""")
+
+
+def test_with_two_machines_rebuilt_it_stops_and_its_advice_recovers_every_image(shell):
+    shell("""
+        within 60 is_healthy
+        rebuild 1 2
+        mv $hardware/3.pid $hardware/3.hidden
+        playbook && exit 1
+        fails 1 on 1 'test -e /usr/bin/caisson'
+        mv $hardware/3.hidden $hardware/3.pid
+        fails 2 playbook --limit node-1,node-2
+        fails 2 playbook
+        for number in 1 2; do fails 7 curl -s http://10.0.0.$number:5000/readyz; done
+        on 3 "$(sed -n 's/^ *"  \\(systemctl .*\\|caisson cluster recover .*\\)",$/\\1/p' /tmp/playbook)"
+        playbook
+        is_healthy
+        has_all_images""")
+
+
+def test_an_upgrade_from_the_last_release_needs_a_healthy_cluster(shell):
+    program = output_or_skip(caisson.ROOT / "tests/released/build-old", "previous")
+    shell(f"""
+        package_release {program}
+        destroy 1 2 3
+        boot_offline 1 2 3
+        rm acknowledged
+        for number in 1 2 3; do
+            copy_to $number registry.crt registry.key
+            on $number 'apt install /given/released.deb'
+        done
+        on 1 'caisson cluster init --tls-certificate registry.crt --tls-key registry.key'
+        command=$(grep -o 'caisson cluster join .*' /tmp/printed)
+        on 2 "$command"
+        on 3 "$command"
+        log_in
+        within 60 is_healthy
+        start_clients
+        # A fourth node, which the inventory lacks, is down.
+        boot_offline 4
+        copy_to 4 registry.crt registry.key
+        on 4 "apt install /given/released.deb; $command"
+        within 60 is_healthy 4
+        on 4 'systemctl stop caisson'
+        processes >before
+        fails 2 playbook -e caisson_wait_seconds=3
+        grep 'TASK .*Wait until the cluster can spare a node' /tmp/playbook
+        processes | diff before -
+        within 60 caisson node delete node-4 --yes
+        destroy 4
+        playbook
+        stop_clients
+        within 30 on 1 'caisson status -o json | jq -e ".level == 11"'
+        has_all_images""")
