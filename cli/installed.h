@@ -4,7 +4,7 @@
 #include "base/error.h"
 #include "cli/service_user.h"
 #include "node/core/config.h"
-#include "store/catalog/peek.h"
+#include "store/catalog/machine/peek.h"
 
 #include <limits.h>
 #include <stdbool.h>

@@ -142,7 +142,7 @@ void survey_describe_newer(const struct member_call *newer, const char *own_name
     if (directory == NULL || strlen(SHELL_WORD(directory)) > SHOWN_DIRECTORY_MAX) {
         directory = "DIR";
     }
-    if (!survey_is_newer(&state, own, before)) {
+    if (before == 0 && !survey_is_newer(&state, own, 0)) {
         (void)fail(out, ERROR_CONFLICT,
                    "%s has a later change by a client than %s. To keep it, stop that node, and run "
                    "`caisson cluster recover --data-dir %s` there",

@@ -31,6 +31,7 @@ rebuild() { # NUMBER...: as an operator would, who first stops the service
     boot_offline "$@"
 }
 
+# shellcheck disable=SC2120 # The tests pass options.
 playbook() { # [OPTIONS]: keeps its output in /tmp/playbook, which must have no secret however much it prints
     local code=0
     eval "$(block install/ansible.md ansible-playbook) -vvv --diff $*" >/tmp/playbook 2>&1 </dev/null || code=$?

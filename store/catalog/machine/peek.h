@@ -1,5 +1,5 @@
-#ifndef STORE_CATALOG_PEEK_H
-#define STORE_CATALOG_PEEK_H
+#ifndef STORE_CATALOG_MACHINE_PEEK_H
+#define STORE_CATALOG_MACHINE_PEEK_H
 
 #include "base/error.h"
 

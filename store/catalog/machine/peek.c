@@ -1,4 +1,4 @@
-#include "store/catalog/peek.h"
+#include "store/catalog/machine/peek.h"
 
 #include "base/bytes.h"
 #include "store/catalog/access/joining.h"
