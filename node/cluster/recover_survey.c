@@ -5,7 +5,7 @@
 #include "node/cluster/files.h"
 #include "node/cluster/kinship.h"
 #include "node/cluster/tls_identity.h"
-#include "store/catalog/events/client_change.h"
+#include "store/catalog/audit/client_change.h"
 
 #include <stdio.h>
 

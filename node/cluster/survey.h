@@ -19,7 +19,7 @@
  *        "obstacle"                     why it could not restart into a new cluster, if so
  *        "members", "process"           their number, and one that tells its processes apart
  *        "addresses"                    the data address of each member, by its id
- *        "client_change_ms"}            see store/catalog/events/client_change.h; 0 if none
+ *        "client_change_ms"}            see store/catalog/audit/client_change.h; 0 if none
  *
  * Version 0.8 sends only the first four, 0.9 lacks the last four, and 0.10 the last one. All
  * functions but survey_ask() are pure. */

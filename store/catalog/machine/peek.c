@@ -2,8 +2,8 @@
 
 #include "base/bytes.h"
 #include "store/catalog/access/joining.h"
+#include "store/catalog/audit/client_change.h"
 #include "store/catalog/catalog_state.h"
-#include "store/catalog/events/client_change.h"
 #include "store/catalog/member_labels.h"
 #include "store/catalog/members.h"
 #include "store/catalog/table.h"

@@ -19,8 +19,8 @@ struct catalog_peek {
     /* The numbers of records. */
     uint64_t members, users, repositories, blobs, pipelines;
     /* The catalog of a version without events leaves the other results false or 0. */
-    bool is_untouched; /* No client has changed it (store/catalog/events/client_change.h). */
-    bool has_labels;   /* The member already has what `labels` would set. */
+    bool is_untouched;         /* No client has changed it (store/catalog/audit/client_change.h). */
+    bool has_labels;           /* The member already has what `labels` would set. */
     uint64_t token_expires_ms; /* 0: it has no such join token. */
 };
 

@@ -35,7 +35,7 @@ def test_a_new_certificate_settings_and_prometheus(shell):
         playbook
         processes | diff before -
         for number in 1 2 3; do
-            curl -fsS --cacert ca.crt --resolve registry.example:5000:10.0.0.$number https://registry.example:5000/readyz
+            curl -fsS --cacert ca.crt --connect-to ::10.0.0.$number: https://registry.example:5000/readyz
         done
         caisson group show web
         cmp prometheus/caisson.rules.yml $checkout/scripts/packaging/monitoring/caisson.rules.yml

@@ -39,6 +39,11 @@ def form(them, *nodes):
     return line
 
 
+def clone(them, source, target):
+    data = them.data_dir(target)
+    them.run(target, f"systemctl stop && rm -r {data} && cp -a {them.data_dir(source)} {data}")
+
+
 def settle(them):
     caisson.wait_until(lambda: them.run(1, "caisson status", check=False).returncode == 0, 60, them.logs())
 
@@ -53,7 +58,7 @@ def test_init__replaces_only_a_registry_that_no_client_has_changed(made):
     them = made(len(uses), config=CONFIG)
     for node in (2, 3, 4):
         them.run(1, "systemctl stop")
-        them.run(node, f"systemctl stop && rm -r {them.data_dir(node)} && cp -a {them.data_dir(1)} {them.data_dir(node)}")
+        clone(them, 1, node)
     image, key = identity(them, 1), (them.data_dir(1) / "tls" / "ca.crt").read_text()
     found = {}
     for node, use in uses.items():
@@ -84,7 +89,7 @@ def test_repeats__change_and_restart_nothing(made):
 
     before = state(1)
     assert data_of(them, 1, init) == first | {"changed": False} and state(1) == before
-    them.run(1, "caisson join-token delete --yes $(caisson join-token list -o json | jq -r '.tokens | max_by(.expires).id')")
+    them.run(1, "caisson join-token delete --yes $(caisson join-token list -q)")
     renewed = data_of(them, 1, init)
     assert renewed["changed"] and renewed["token"] != first["token"] and them.pid(1) == before[0]
     join = join.replace(first["token"], renewed["token"])
@@ -158,7 +163,8 @@ def test_a_node_whose_cluster_was_recovered_without_it_is_told_to_join(made):
     settle(them)
     for node in them.all():
         them.run(node, "systemctl stop")
-    them.run(1, f"caisson cluster recover --data-dir {them.data_dir(1)} && systemctl start && caisson health --wait 30s")
+    them.run(1, f"caisson cluster recover --data-dir {them.data_dir(1)} && systemctl start")
+    them.wait_ready([1])
     line = join_line(them.run(1, "caisson cluster init").stdout)
     assert "add --keep-content" in said_by(them, 2, line)[1]
     them.run(2, f"{line} --keep-content")
@@ -220,7 +226,8 @@ def test_all_addresses_change_at_once(made):
     settle(them)
     new = {node: str(them.network.net[100 + node]) for node in them.all()}
     for node in them.all():
-        them.run(node, f"systemctl stop && ip addr del {them.host(node)}/24 dev eth0 && ip addr add {new[node]}/24 dev eth0")
+        them.run(node, "systemctl stop")
+        them.run(node, f"ip addr del {them.host(node)}/24 dev eth0 && ip addr add {new[node]}/24 dev eth0")
     for node in them.all():
         them.run(node, "caisson node move" + "".join(f" --peer {new[peer]}:5200" for peer in new if peer != node))
     them.urls = [f"http://{address}:5000" for address in new.values()]
@@ -237,7 +244,7 @@ def test_a_clone_whose_original_is_off_gets_the_name_of_its_machine(made):
     line = form(them, 1, 2, 3)
     settle(them)
     them.run(3, "systemctl stop")
-    them.run(4, f"systemctl stop && rm -r {them.data_dir(4)} && cp -a {them.data_dir(3)} {them.data_dir(4)}")
+    clone(them, 3, 4)
     them.config(4).write_text(them.config(3).read_text().replace(str(them.data_dir(3)), str(them.data_dir(4))))
     them.run(4, f"{line} --keep-content")
     them.run(3, "systemctl start")
@@ -251,9 +258,9 @@ def test_a_node_that_loses_its_name_while_it_joins_says_so(made):
     line = form(them, 1) + " --name twin"
     # The first is admitted, and then the other takes its place before its service runs.
     systemctl = them.home(2) / "systemctl"
-    real = systemctl.read_text()
     second = them.home(3) / "second"
-    systemctl.write_text(real.replace("start)\n", f"start)\n    touch {second}; until [ ! -e {second} ]; do sleep 0.1; done\n"))
+    pause = f"touch {second}; until [ ! -e {second} ]; do sleep 0.1; done"
+    systemctl.write_text(systemctl.read_text().replace("start)\n", f"start)\n{pause}\n"))
     with concurrent.futures.ThreadPoolExecutor() as pool:
         first = pool.submit(said_by, them, 2, line)
         try:
@@ -279,7 +286,7 @@ def test_files_of_another_user_are_named_at_once(made):
     ldap_server.make_certificates(them.dir, "DNS:registry.example")
     them.run(2, f"cd {them.dir} && install -m 644 server.pem /etc/caisson/tls.crt && "
                 "install -m 600 server.key /etc/caisson/tls.key && "
-                "echo 'tls: {certificate: /etc/caisson/tls.crt, key: /etc/caisson/tls.key}' >>/etc/caisson/caisson.yaml")
+                "cd /etc/caisson && echo \"tls: {certificate: $PWD/tls.crt, key: $PWD/tls.key}\" >>caisson.yaml")
     before = them.pid(2), identity(them, 2)
     for command in (f"caisson backup restore {backup}", "caisson cluster init"):
         code, said = said_by(them, 2, command)

@@ -1,4 +1,4 @@
-#include "store/catalog/events/client_change.h"
+#include "store/catalog/audit/client_change.h"
 
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/events/event_log.h"
