@@ -5459,6 +5459,7 @@ paths:
                     properties:
                       not_checked: {type: integer, description: 'Tagged images that are not current, among the first 10000 tags of each repository'}
                       incomplete: {type: integer, description: 'Repositories whose list of current releases is incomplete. All their tagged images are checked'}
+                      warned: {type: integer, description: Images that fail a gate which only warns}
                       severe: {type: integer, description: Images with a finding of the requested severity or higher}
                       unrated: {type: integer, description: 'With severity, the other images that have unrated findings'}
                       hidden: {type: integer, description: '1 if repositories that the caller may not pull were left out, otherwise 0'}

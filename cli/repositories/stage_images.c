@@ -231,7 +231,8 @@ static int note_totals(const json_t *document)
     long long n = json_member_int(totals, "images", 0);
     long long unknown = json_member_int(totals, "unknown", 0);
     long long unreadable = json_member_int(totals, "unreadable", 0);
-    char failing[48] = "no evidence gates", severe[64] = "critical vulnerabilities";
+    long long warned = json_member_int(totals, "warned", 0);
+    char failing[80] = "no evidence gates", severe[64] = "critical vulnerabilities";
 
     if (options->severity != NULL && strcmp(options->severity, "unknown") == 0) {
         snprintf(severe, sizeof severe, "vulnerabilities");
@@ -240,8 +241,9 @@ static int note_totals(const json_t *document)
                  options->severity);
     }
     if (json_array_size(json_object_get(document, "evidence_gates")) > 0) {
-        snprintf(failing, sizeof failing, "%lld failing",
-                 (long long)json_member_int(totals, "failing", 0));
+        snprintf(failing, sizeof failing, "%lld failing%s",
+                 (long long)json_member_int(totals, "failing", 0),
+                 warned > 0 ? CLI_PATH(", %lld with warnings", warned) : "");
     }
     if (!cli_wants_data() && (!cli_is_quiet() || unknown > 0)) {
         cli_note("checked %lld %simage%s in %s: %lld with %s, %s, %lld unknown", n,

@@ -6,12 +6,14 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/grow.h"
+#include "base/json.h"
 #include "node/access/decision.h"
 #include "node/api/lists/scan_reader.h"
 #include "node/api/lists/stage_state_image.h"
 #include "node/api/lists/tagged.h"
 #include "node/core/log_time.h"
 #include "promotion/evaluation/regate.h"
+#include "promotion/gates/gate.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/repository_map.h"
 #include "promotion/record/attachment.h"
@@ -163,10 +165,25 @@ static enum stage_progress pause_if_late(const struct walking *walking)
                                                                               : STAGE_DONE;
 }
 
+static bool has_warning(const struct image_state *state)
+{
+    const json_t *gate;
+    size_t i;
+
+    json_array_foreach(state->gates, i, gate)
+    {
+        if (bytes_equal_string(json_member_bytes(gate, "result"), gate_result_name(GATE_WARN))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void count(struct stage_totals *totals, const struct image_state *state)
 {
     totals->images++;
     totals->failing += state->result == REGATE_FAIL;
+    totals->warned += has_warning(state);
     totals->unknown += state->unknown != NULL;
     totals->unreadable += state->unknown != NULL && strcmp(state->unknown, "unreadable") == 0;
     for (size_t i = 0; i < SEVERITIES; i++) {

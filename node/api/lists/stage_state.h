@@ -28,6 +28,7 @@ struct worker;
 /* Numbers of images. An image can be counted in several of them. */
 struct stage_totals {
     uint64_t images, failing, unknown, unreadable;
+    uint64_t warned;           /* Images that fail a gate which only warns. */
     uint64_t with[SEVERITIES]; /* Images with at least one finding of this severity. */
     uint64_t not_checked;      /* Other tagged images, if the walk counts_others. */
     /* Repositories whose list of releases is incomplete. All their tagged images are visited. */

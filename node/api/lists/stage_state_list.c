@@ -165,6 +165,7 @@ static json_t *totals_json(const struct stage_listing *listing)
                   "unrated", (json_int_t)listing->n_unrated, "hidden", (int)totals->has_hidden);
     char key[32];
 
+    json_object_set_new(object, "warned", json_integer((json_int_t)totals->warned));
     json_object_set_new(object, "incomplete", json_integer((json_int_t)totals->incomplete));
     for (size_t i = 0; i < SEVERITIES; i++) {
         snprintf(key, sizeof key, "with_%s", severity_names[i]);

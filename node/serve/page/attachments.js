@@ -31,6 +31,12 @@ export async function loadAttachments({repository: name, digest, platform}, {tab
     return {isCut, list, route: `${route}/${id}`, platform, content: id && await read({last})};
 }
 
+export async function hasSbom({repository: name, digest}) {
+    const {attachments} = await get(`repositories/${part(name)}/images/${digest}/attachments`);
+
+    return attachments.some((one) => one.kind === ATTACHMENT_TABS.packages);
+}
+
 export function isAttachmentTab(tab) {
     return Object.hasOwn(ATTACHMENT_TABS, tab);
 }

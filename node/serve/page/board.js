@@ -1,4 +1,5 @@
-/* The first view: tasks waiting for the reader, and the version of each service in each stage. */
+/* A pipeline's tasks for the reader, and the version of each service in each stage. Without a name, it is the first
+ * view, and shows all pipelines if there are several. */
 
 import {address, link} from './addresses.js';
 import {get, optional} from './calls.js';
@@ -8,6 +9,7 @@ import {currentTab, empty, h, heading, mark, nextPage, section, table, tabs} fro
 import {ago, code, count, moment} from './formats.js';
 import {stageDemands} from './gates.js';
 import {drawGraph, loadGraph} from './graph.js';
+import {drawOverview, loadOverview} from './overview.js';
 import {drawPace} from './pace.js';
 import {loadStatistics} from './plot.js';
 import {drawPromotionList, loadPromotionList} from './promotion_list.js';
@@ -35,12 +37,18 @@ export const board = {
         /* Side by side with the list, where the address has the name. */
         const [{pipelines}, asked] = await Promise.all([get('pipelines'),
             place.rest ? optional(ask(place.rest)) : null]);
-        const found = pipelines.find((one) => one.name === place.rest) ?? pipelines[0];
+        const named = pipelines.find((one) => one.name === place.rest), found = named ?? pipelines[0];
+        const names = pipelines.map((one) => one.name);
 
-        return {names: pipelines.map((one) => one.name), found,
-            shown: found && ((found.name === place.rest && asked) || await ask(found.name))};
+        if (!named && pipelines.length > 1) {
+            return {names, overview: await loadOverview(pipelines, place.query)};
+        }
+        return {names, found, shown: found && ((named && asked) || await ask(found.name))};
     },
-    draw({names, found, shown}, place) {
+    draw({names, overview, found, shown}, place) {
+        if (overview) {
+            return [heading('Releases'), pipelineChoices(names, null, place), drawOverview(overview, place)];
+        }
         if (!found) {
             return [heading('Releases'), noPipeline()];
         }
@@ -48,11 +56,9 @@ export const board = {
 
         return [
             heading(`Releases of ${name}`, link(address('pipeline', name), `Rules of ${name}`)),
-            names.length > 1 && h('nav', {class: 'choices', 'aria-label': 'Pipelines'}, names.map((one) => h('a',
-                {href: address('board', one, {tab: place.query.tab}), 'aria-current': one === name && 'page'}, one))),
+            names.length > 1 && pipelineChoices(names, name, place),
             tabs(place, BOARD_TABS),
-            changeWaits && h('p', {class: 'after'},
-                link(address('pipeline', name), `A change to the rules of ${name} is waiting for approval`)),
+            changeWaits && waitingChange(name),
             tab === 'versions' && drawVersions(rules, shown, place),
             tab === 'vulnerabilities' && drawStageImages(name, shown, place),
             tab === 'promotions' && drawPromotionList(rules, shown, place),
@@ -61,6 +67,18 @@ export const board = {
         ];
     }
 };
+
+function pipelineChoices(names, current, place) {
+    return h('nav', {class: 'choices', 'aria-label': 'Pipelines'},
+        h('a', {href: address('board'), 'aria-current': current === null && 'page'}, 'All pipelines'),
+        names.map((one) => h('a',
+            {href: address('board', one, {tab: place.query.tab}), 'aria-current': one === current && 'page'}, one)));
+}
+
+export function waitingChange(name) {
+    return h('p', {class: 'after'},
+        link(address('pipeline', name), `A change to the rules of ${name} is waiting for approval`));
+}
 
 const FIRST_PIPELINE = `kind: pipeline
 name: shop
@@ -84,16 +102,27 @@ function noPipeline() {
 
 async function loadVersions(name, query) {
     const {q, last} = query;
-    const [matrix, {promotions, last: more}] = await Promise.all([get('board', {pipeline: name, q, n: 100, last}),
-        get('promotions', {state: 'open', waits_for: 'me', order: 'newest', n: TASKS_SHOWN})]);
+    const [matrix, waiting] = await Promise.all([get('board', {pipeline: name, q, n: 100, last}),
+        loadOpenPromotions({pipeline: name, waits_for: 'me'})]);
 
-    return {matrix, waiting: promotions.map(briefly), isMore: Boolean(more)};
+    return {matrix, waiting};
 }
 
-function drawVersions(rules, {matrix, waiting, isMore}, place) {
+/* The newest open promotions that match the query. */
+export async function loadOpenPromotions(query) {
+    const {promotions, last} = await get('promotions', {...query, state: 'open', order: 'newest', n: TASKS_SHOWN});
+
+    return {list: promotions.map(briefly), isMore: Boolean(last)};
+}
+
+export function waitingForYou({list, isMore}) {
+    return list.length > 0 && section('Waiting for you', tasks(list),
+        isMore && h('p', {class: 'after soft'}, 'Older promotions may also be waiting. See the stages below.'));
+}
+
+function drawVersions(rules, {matrix, waiting}, place) {
     return [
-        waiting.length > 0 && section('Waiting for you', tasks(waiting),
-            isMore && h('p', {class: 'after soft'}, 'Older promotions may also be waiting. See the stages below.')),
+        waitingForYou(waiting),
         section('Versions in each stage', filterField(place, 'Filter by name'),
             matrix.stages.map((one) => one.freezes.map((freeze) => frozen(one.name, freeze))),
             drawMatrix(rules, matrix, place.query.q),
@@ -126,11 +155,12 @@ function tasks(waiting) {
     });
 }
 
-function task({id, kind, to, what, withdraws, channels, reason, requester, created, short: why, warning}) {
+export function task({id, pipeline, kind, to, what, withdraws, channels, reason, requester, created, short: why,
+    warning}) {
     return h('li', {},
         h('span', {}, link(address('promotion', id), withdraws && 'Withdraw ', h('b', {}, what),
             withdraws ? ` from ${to}` : [kind === 'rollback' && ' back', ` to ${to}`]),
-            channelLabels(channels)),
+            channelLabels(channels), ' ', h('small', {class: 'pipeline'}, `in ${pipeline}`)),
         h('span', {}, reason, warningLine(warning)),
         h('span', {class: 'soft'}, why && `${why} · `, 'requested by ', requester, ' ', ago(created), ' ago'));
 }
@@ -159,7 +189,7 @@ export function movingFirst({moving = [], images: all}) {
     return [...moving, ...all.filter((one) => !isMoving.has(one.name))];
 }
 
-function drawMatrix({pipeline, stages: rules}, matrix, q) {
+export function drawMatrix({pipeline, stages: rules}, matrix, q) {
     const {stages} = matrix, rows = movingFirst(matrix);
 
     if (rows.length === 0) {

@@ -2,7 +2,7 @@
 
 import {imageActions} from './actions.js';
 import {address, link, outside} from './addresses.js';
-import {attachmentTab, isAttachmentTab, loadAttachments, NOT_CHECKED} from './attachments.js';
+import {attachmentTab, hasSbom, isAttachmentTab, loadAttachments, NOT_CHECKED} from './attachments.js';
 import {briefly} from './board.js';
 import {get, optional, part} from './calls.js';
 import {differences} from './changes.js';
@@ -35,6 +35,8 @@ export const image = {
         }
         const attached = isAttachmentTab(query.tab) && await loadAttachments(found, query);
 
+        found.hasSbom = found.type !== 'image' && await hasSbom(found);
+
         if (me?.isVisitor) { /* Stages, promotions and holds need a login. */
             return {found, known: null, holders: [], waiting: [], next: [], attached};
         }
@@ -56,7 +58,7 @@ export const image = {
                 heading('There is no such image'),
                 h('p', {}, 'The image was never pushed or was removed, or you do not have permission to see it.')];
         }
-        const name = found.repository, tab = currentTab(place, IMAGE_TABS);
+        const name = found.repository, parts = tabsOf(found), tab = currentTab(place, parts);
         const tag = found.tags.includes(found.version) ? found.version : found.tags.find((one) => !isOfEvidence(one));
         const title = `${lastName(name)} ${found.version ?? tag ?? short(found.digest)}`;
         const isWithdrawn = known?.releases?.some((one) => one.repository === name && one.state === 'withdrawn');
@@ -74,16 +76,24 @@ export const image = {
                 next.map(({pipeline, stage: to, isThere}) =>
                     link(address('ask', `${pipeline}/${to}/${name}:${tag}`),
                         isThere ? `Already in ${to}: change its tags` : `Promote to ${to}`))),
-            tabs(place, IMAGE_TABS, {platform: place.query.platform}),
+            tabs(place, parts, {platform: place.query.platform}),
             tab === 'overview' && imageOverview({found, known, holders, tag}, place),
             tab === 'vulnerabilities' && vulnerabilitiesTab(found, place, fileName),
-            attached && [platformChoices(found, place), attachmentTab(attached, place, fileName)]
+            attached && isAttachmentTab(tab) &&
+                [platformChoices(found, place), attachmentTab(attached, place, fileName)]
         ];
     }
 };
 
 const IMAGE_TABS = [['overview', 'Overview'], ['vulnerabilities', 'Vulnerabilities'], ['packages', 'Packages'],
     ['provenance', 'Provenance'], ['signatures', 'Signatures']];
+
+/* The registry's scanners read only images. A chart has those tabs only if a report or an SBOM is attached to it. */
+function tabsOf({type, vulnerabilities: scan, hasSbom: packages}) {
+    const applies = {vulnerabilities: scan?.reports.length > 0, packages};
+
+    return IMAGE_TABS.filter(([id]) => type === 'image' || (applies[id] ?? true));
+}
 
 function imageOverview({found, known, holders, tag}, place) {
     const name = found.repository, scan = found.vulnerabilities;
@@ -93,6 +103,7 @@ function imageOverview({found, known, holders, tag}, place) {
             link(address(place.view, place.rest, {tab: 'vulnerabilities'}), 'Vulnerabilities'),
             ': ', scanSummary(scan)),
         scan?.absent?.length > 0 && h('p', {class: 'wait'}, absentPlatforms(scan.absent)),
+        tag && pullCommands(`${location.host}/${name}:${tag}`, found.type)[0],
         pullCommands(`${location.host}/${name}@${found.digest}`, found.type),
         found.differences && section('Differences', h('p', {}, 'From ', referenceLink(found.differences)),
             differences(found.differences)),

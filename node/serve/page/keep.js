@@ -44,12 +44,13 @@ function isSameElement(a, b) {
     return a.textContent === b.textContent && (a.href ? a.href === b.href : textAround(a) === textAround(b));
 }
 
-/* Restores the focus among the new elements: finds a field by its name, others by their text. */
+/* Restores the focus among the new elements: finds a field by its name, others by their text. If it is gone, as a
+ * button is after an approval, the keyboard goes on from the top of the view, and not of the page. */
 function focusAgain(element, before) {
     const candidates = [...element.querySelectorAll(before.tagName)];
     const found = candidates.find((one) => (before.name ? isSameField(one, before) : isSameElement(one, before)));
 
-    found?.focus({preventScroll: true});
+    (found ?? element).focus({preventScroll: true});
     if (found && typeof before.selectionStart === 'number') {
         found.setSelectionRange(before.selectionStart, before.selectionEnd);
     }

@@ -9,7 +9,8 @@ import {ago, code, count, day} from './formats.js';
 import {imageAddress, lastName, referenceLink} from './references.js';
 
 /* The worst first, with the mark of each. Green is only for a scan that found nothing. */
-export const SEVERITIES = {critical: 'bad', high: 'bad', medium: 'wait', low: 'wait', unknown: 'wait'};
+export const SEVERITIES = {critical: 'bad critical', high: 'bad', medium: 'wait medium', low: 'wait',
+    unknown: 'wait unrated'};
 
 export function severitiesIn(counts) {
     return Object.keys(SEVERITIES).filter((severity) => counts[severity] > 0);

@@ -1,0 +1,65 @@
+/* All pipelines on one page: what waits for the reader, what is blocked, and what each stage has. */
+
+import {address, link} from './addresses.js';
+import {drawMatrix, frozen, loadOpenPromotions, movingFirst, task, waitingChange, waitingForYou} from './board.js';
+import {get, optional} from './calls.js';
+import {filterField} from './controls.js';
+import {empty, h, nextPage, section} from './elements.js';
+
+const BOARDS_SHOWN = 10, SERVICES_SHOWN = 20;
+
+/* The API lists all pipelines, also those of other teams. Returns the next ones in which the reader sees a service. */
+async function loadBoards(pipelines, q, after) {
+    const left = pipelines.filter(({name}) => !after || name > after), boards = [];
+    let last = null;
+
+    while (left.length > 0 && boards.length < BOARDS_SHOWN) {
+        const some = left.splice(0, BOARDS_SHOWN - boards.length);
+        const loaded = await Promise.all(some.map(async (pipeline) =>
+            ({pipeline, matrix: await optional(get('board', {pipeline: pipeline.name, q, n: SERVICES_SHOWN}))})));
+
+        boards.push(...loaded.filter(({matrix}) => matrix && movingFirst(matrix).length > 0));
+        last = left.length > 0 ? some.at(-1).name : null;
+    }
+    return {boards, last};
+}
+
+/**
+ * @param {any[]} pipelines from GET /pipelines, by name
+ * @param {Object<string, string>} query
+ */
+export async function loadOverview(pipelines, {q, last}) {
+    const [waiting, open, shown] = await Promise.all([loadOpenPromotions({waits_for: 'me'}), loadOpenPromotions({}),
+        loadBoards(pipelines, q, last)]);
+    const isTask = new Set(waiting.list.map(({id}) => id));
+
+    return {waiting, ...shown, isMoreOpen: open.isMore,
+        blocked: open.list.filter(({id, state}) => state === 'blocked' && !isTask.has(id))};
+}
+
+function drawBoard({pipeline: {name, document: rules, change_waits: changeWaits}, matrix}, q) {
+    return section(link(address('board', name), name),
+        changeWaits && waitingChange(name),
+        matrix.stages.map((one) => one.freezes.map((freeze) => frozen(one.name, freeze))),
+        drawMatrix(rules, matrix, q),
+        matrix.last && h('p', {}, link(address('board', name, {q}), `All services of ${name}`)));
+}
+
+/**
+ * @param {any} overview from loadOverview()
+ * @param {import('./addresses.js').Place} place
+ */
+export function drawOverview({waiting, blocked, isMoreOpen, boards, last}, place) {
+    const {q} = place.query;
+
+    return h('div', {class: 'overview'},
+        waitingForYou(waiting),
+        (blocked.length > 0 || isMoreOpen) && section('Blocked',
+            blocked.length > 0 && h('div', {class: 'tasks bad'}, h('ul', {class: 'todo'}, blocked.map(task))),
+            isMoreOpen && h('p', {class: 'after soft'}, 'Older promotions may also be blocked. See the stages below.')),
+        h('div', {class: 'after'}, filterField(place, 'Filter services by name')),
+        boards.map((one) => drawBoard(one, q)),
+        boards.length === 0 && (q ? empty('No service matches', 'Try a shorter part of its name.')
+            : empty('No services to show', 'A service appears here once it has an image that you may pull.')),
+        nextPage(place, last));
+}
