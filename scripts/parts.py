@@ -170,6 +170,7 @@ CI = {
         Together([*SOURCE_CHECKS, Check("every test belongs to a part", "scripts/check-parts"),
                   Check("the workflow for GitHub", "scripts/check-workflow"),
                   Check("the Ansible playbook", "env --chdir scripts/packaging/ansible ansible-lint --nocolor"),
+                  Check("the manual as a site", "scripts/manual"),
                   Check("headers stand alone", "scripts/check-headers")]),
         Pytest(named("test_manual_text::test_links_are_alive_also_when_installed"), workers=1),
         Check("clang-tidy and cppcheck on new code", "scripts/check-tidy --new")]),

@@ -97,7 +97,8 @@ def check_release(folder, images):
                     if path.name != "SHA256SUMS"}
     assert sorted(re.sub(r"\d+\.\d+\.\d+(\+[\w.]+?(?=_))?", "V", name) for name in sums) == [
         "caisson-V-image.tar", "caisson-V.tgz", "caisson-ansible-V.tar.gz", "caisson-cli_V_all.deb",
-        "caisson-linux-amd64", "caisson-linux-arm64", "caisson_V_amd64.deb", "caisson_V_arm64.deb"]
+        "caisson-linux-amd64", "caisson-linux-arm64", "caisson-manual-V.tar.gz", "caisson_V_amd64.deb",
+        "caisson_V_arm64.deb"]
     (playbook,) = folder.glob("caisson-ansible-*")
     assert {"caisson-ansible/site.yml", "caisson-ansible/roles/caisson/tasks/main.yml"} <= set(
         run("tar", "-tf", playbook).stdout.split())
