@@ -166,7 +166,7 @@ static enum error check_is_usable(const struct config *trial, struct tls_context
     if (!has_hosts) {
         return fail(why, ERROR_INVALID,
                     "the certificate %s is not valid for any host name, so clients reject it: use "
-                    "the registry's certificate, not that of its CA",
+                    "the registry's certificate, not that of its CA, and give it a subjectAltName",
                     trial->tls_certificate);
     }
     if (!client_tls_has_validity_problem(trial, context, why)) {

@@ -111,10 +111,11 @@ static enum error check_replacement(const struct resident *resident,
                     data_state->finding.text);
     }
     if (data_state->kind == DATA_CONTRADICTED && !resident->is_forced) {
+        struct reason refusal;
+
+        (void)data_state_fail(data_state, resident->config_file, &refusal);
         return fail(why, ERROR_EXISTS,
-                    "%.200s. This node may have the only copy: to keep it, run `caisson cluster "
-                    "recover --data-dir %s`. To discard those changes, add --force",
-                    data_state->finding.text, SHELL_WORD(data_state->directory));
+                    "%.450s. To discard this node's changes instead, add --force", refusal.text);
     }
     return OK;
 }

@@ -42,7 +42,14 @@
 struct parting {
     uint64_t index;
     uint64_t stamp_ms; /* The stamp of the entry's last command, or an earlier stamp. */
+    uint64_t end_ms;   /* The last stamp of the founder's old state. */
 };
+
+/* Nodes that were rolled back use the indexes of shared entries again, but with later stamps. */
+static bool is_shared(const struct parting *parting, uint64_t index, uint64_t stamp_ms)
+{
+    return index <= parting->index && stamp_ms <= parting->end_ms;
+}
 
 static void note_shared(struct parting *parting, uint64_t stamp_ms)
 {
@@ -55,9 +62,10 @@ static struct parting parting_of(const json_t *facts, const struct surviving_sta
     bool is_same_term = json_member_int(facts, "term", 0) == (int64_t)log->last_term;
     int64_t last = json_member_int(facts, "index", 0);
     int64_t index = is_same_term ? last : json_member_int(facts, "committed", 0);
+    uint64_t end_ms = (uint64_t)json_member_int(facts, "stamp", 0);
 
-    return (struct parting){(uint64_t)index,
-                            index == last ? (uint64_t)json_member_int(facts, "stamp", 0) : 0};
+    return (struct parting){(uint64_t)index, index == last ? end_ms : 0,
+                            end_ms > 0 ? end_ms : UINT64_MAX};
 }
 
 static json_t *audit_after(struct catalog_txn *txn, struct parting *parting)
@@ -67,7 +75,7 @@ static json_t *audit_after(struct catalog_txn *txn, struct parting *parting)
     uint64_t shared = 0;
 
     AUDIT_FOR_EACH_BACK (record, txn, 0) {
-        if (record.index <= parting->index) {
+        if (is_shared(parting, record.index, record.time_ms)) {
             shared = record.number;
             note_shared(parting, record.time_ms);
             break;
@@ -103,7 +111,7 @@ static json_t *tags_after(struct catalog_txn *txn, struct parting *parting)
             continue;
         }
         TAG_RECORD_FOR_EACH (tag, record, txn, repository) {
-            if (record.index <= parting->index) {
+            if (is_shared(parting, record.index, record.time_ms)) {
                 note_shared(parting, record.time_ms);
                 continue;
             }
@@ -199,8 +207,9 @@ static enum error take_state(struct fork_report *fork, struct catalog_txn *txn,
     json_object_set_new(fork->report, "audit", audit_after(txn, &parting));
     json_object_set_new(fork->report, "tags", tags_after(txn, &parting));
     json_object_set_new(fork->report, "images",
-                        log->last_index > parting.index ? images_after(txn, parting.stamp_ms)
-                                                        : json_array());
+                        is_shared(&parting, log->last_index, catalog_last_stamp(txn))
+                            ? json_array()
+                            : images_after(txn, parting.stamp_ms));
     if (catalog_member(txn, self->member, &member) == OK) {
         take_labels(fork, &member);
     }

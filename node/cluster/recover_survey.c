@@ -58,6 +58,9 @@ static const char *find_left_behind(const struct data_state *data_state, enum ki
 static const struct member_call *find_newer(const struct recover_survey *survey,
                                             const struct member_call *others, size_t n)
 {
+    if (survey->data_state->kind == DATA_CONTRADICTED) {
+        return NULL; /* Whatever they have added, they have lost what this member has. */
+    }
     return survey->before > 0
                ? survey_find_newer(others, n, &survey->state, survey->before)
                : survey_find_newer_data(others, n, &survey->state, survey->client_change_ms);
@@ -85,6 +88,14 @@ static void judge(struct recover_survey *survey, const struct member_call *other
                    "saves the last changes of this node. To recover anyway, use --force",
                    objection->text);
         json_decref(successor);
+    } else if (led != NULL && survey->data_state->kind == DATA_CONTRADICTED) {
+        survey->has_leader = true;
+        survey->may_fence = false;
+        (void)fail(objection, ERROR_CONFLICT,
+                   "%s and other nodes that lack the changes of %s still serve clients", led->name,
+                   survey->self->name);
+        (void)fail(&survey->refusal, ERROR_CONFLICT, "%.300s. Stop them, and repeat this command",
+                   objection->text);
     } else if (led != NULL) {
         survey->has_leader = true;
         survey->may_fence = false;

@@ -27,6 +27,14 @@ static bool read_tag(const struct event_record *event, struct client_change *out
            !bytes_equal_string(event->actor, "caisson");
 }
 
+/* A node that joins has an address, too, and may do so by itself. */
+static bool is_by_client(const struct audit_record *record)
+{
+    return bytes_ends_with(record->actor, BYTES_LITERAL("/local-admin")) ||
+           (record->from.size > 0 && !bytes_equal_string(record->actor, "join") &&
+            !bytes_ends_with(record->actor, BYTES_LITERAL("/join-secret")));
+}
+
 static bool read_audit(struct catalog_txn *txn, const struct event_record *event,
                        struct client_change *out)
 {
@@ -41,9 +49,7 @@ static bool read_audit(struct catalog_txn *txn, const struct event_record *event
                                       record.object.size > 0 ? record.object : record.subject,
                                       BYTES_NONE};
         /* The trail may have been cut behind this event. */
-        return record.number == event->audit &&
-               (record.from.size > 0 ||
-                bytes_ends_with(record.actor, BYTES_LITERAL("/local-admin")));
+        return record.number == event->audit && is_by_client(&record);
     }
     return false;
 }

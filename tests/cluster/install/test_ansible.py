@@ -63,6 +63,34 @@ def test_the_first_machine_is_rebuilt_and_a_fourth_is_added(shell):
         stop_clients""")
 
 
+def test_a_system_is_reinstalled_around_its_data_disk_and_the_backup_moves(shell):
+    shell("""
+        on 2 'systemctl stop caisson; tar -cC /var/lib/caisson .' >disk.tar
+        rebuild 2
+        copy_to 2 disk.tar
+        on 2 'tar -xf disk.tar -C /var/lib/caisson; mkdir /mnt/shared; touch /mnt/shared/other'
+        echo '    caisson_backup_host: node-2' >>inventory.yml
+        fails 2 playbook -e caisson_backup_place=/mnt/shared
+        grep 'has other files' /tmp/playbook
+        [[ $(on 2 'stat -c %U /mnt/shared') == root ]]
+        is_healthy
+        playbook
+        on 2 'systemctl is-active caisson-backup.timer'
+        fails 3 on 1 'systemctl is-active caisson-backup.timer'
+        sed -i /caisson_backup_host/d inventory.yml""")
+
+
+def test_after_a_recovery_the_old_cluster_does_not_start_again(shell):
+    shell("""
+        for number in 1 2 3; do on $number 'systemctl stop caisson'; done
+        on 3 'caisson cluster recover --data-dir /var/lib/caisson' >/dev/null
+        fails 2 playbook
+        for number in 1 2; do fails 3 on $number 'systemctl is-active caisson'; done
+        on 3 'systemctl start caisson'
+        playbook
+        is_healthy""")
+
+
 def test_with_two_machines_rebuilt_it_stops_and_its_advice_recovers_every_image(shell):
     shell("""
         within 60 is_healthy

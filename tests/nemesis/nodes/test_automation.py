@@ -219,6 +219,40 @@ def test_restored_machines_are_compared_by_the_last_change_of_a_client(made):
 
 
 @pytest.mark.long
+def test_restored_machines_that_serve_are_stopped_and_their_pushes_are_saved(made):
+    them = made(3, config=CONFIG)
+    line = form(them, 1, 2, 3)
+    for node in (1, 2):
+        settle(them)
+        them.run(node, "systemctl stop")
+        them.save(node)
+        them.run(node, "systemctl start && caisson health --wait 30s")
+    for number in range(10):  # The restored nodes use these indexes again.
+        them.push_image(3, "team/app", f"late-{number}", number)
+    settle(them)
+    them.run(3, "systemctl stop")
+    for node in (1, 2):
+        them.restore(node)
+    for node in (1, 2):
+        them.run(node, "systemctl start")
+    them.wait_ready([1, 2])
+    them.push_image(1, "team/app", "split", "split")
+    them.run(3, "systemctl start")
+    them.wait_exit(3)
+    recover = f"caisson cluster recover --data-dir {them.data_dir(3)}"
+    for command in ("caisson doctor", f"{line} --keep-content", recover):
+        code, said = said_by(them, 3, command)
+        assert code != 0 and re.search("Stop the(m| others)", said) and "newer changes" not in said, said
+
+    for node in (1, 2):
+        them.run(node, "systemctl stop")
+    them.run(3, f"{recover} && systemctl start && caisson health --wait 30s")
+    line = join_line(them.run(3, "caisson cluster init").stdout)
+    assert "team/app:split" in them.run(1, f"{line} --keep-content").stdout
+    assert has_tag(them, 1, "late-9")
+
+
+@pytest.mark.long
 def test_all_addresses_change_at_once(made):
     them = made(3, config=CONFIG)
     form(them, 1, 2, 3)

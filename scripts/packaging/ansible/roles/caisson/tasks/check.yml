@@ -33,6 +33,9 @@
     - about: caisson_backup_host
       holds: "{{ caisson_backup_host in caisson_hosts }}"
       message: Set caisson_backup_host to one of {{ caisson_hosts | join(', ') }}.
+    - about: caisson_backup_keep
+      holds: "{{ caisson_backup_keep | int >= 1 }}"
+      message: caisson_backup_keep must be a number of at least 1.
     - about: caisson_packages
       holds: "{{ caisson_server_packages | length == 1 and caisson_cli_packages | length <= 1 }}"
       message: >-

@@ -1,27 +1,11 @@
-- name: Ask whether this machine has data
-  ansible.builtin.command: caisson cluster init --dry-run --address {{ caisson_host | quote }} -o json
-  register: caisson_trial
-  changed_when: false
-  failed_when: false
-
-# A machine counts as empty only if `cluster init` would create a new registry there. Any doubt counts as data.
-- name: Remember the state of this machine
-  ansible.builtin.set_fact:
-    caisson_machine:
-      name: "{{ inventory_hostname }}"
-      host: "{{ caisson_host }}"
-      cluster: "{{ caisson_status.cluster | default('') }}"
-      is_empty: >-
-        {{ caisson_trial.rc == 0 and (caisson_trial.stdout | from_json).changes | map(attribute='action') | list == ['add'] }}
-      has_quorum: "{{ caisson_status.has_quorum | default(false) }}"
+- name: Judge the machine
+  ansible.builtin.import_tasks: judge.yml
 
 - name: Compare the machines
   ansible.builtin.set_fact:
     caisson_empty: "{{ caisson_machines | selectattr('is_empty') | list }}"
     caisson_working: "{{ caisson_machines | rejectattr('is_empty') | selectattr('has_quorum') | list }}"
     caisson_broken: "{{ caisson_machines | rejectattr('is_empty') | rejectattr('has_quorum') | list }}"
-  vars:
-    caisson_machines: "{{ caisson_hosts | map('extract', hostvars, 'caisson_machine') | list }}"
 
 - name: Stop if the data needs a decision
   when:
@@ -43,18 +27,30 @@
         caisson_advice:
           - ""
           - This machine has data, but no cluster has a quorum. No cluster was created. Do not rebuild this machine.
-          - If the other nodes are permanently lost, run these commands on one machine that has data, as root.
+          - If you have already recovered a node, start it. If the other nodes are permanently lost, run these commands on
+          - one machine that has data, as root.
           - "  systemctl stop caisson"
           - "  caisson cluster recover --data-dir /var/lib/caisson"
+          - "  systemctl start caisson"
           - Then run the playbook again. The manual's page "In an emergency" says how to choose the machine.
 
-    - name: Stop, because the machines have different registries
+    - name: Count the repositories
+      ansible.builtin.command: caisson repository list -q
+      register: caisson_repositories
+      changed_when: false
+      failed_when: false
+
+    - name: Stop, because the machines run different registries
       ansible.builtin.fail:
         msg:
-          - This machine has a registry that has been used, with the cluster ID {{ caisson_machine.cluster }}.
-          - Other machines have another one, so nothing was joined.
-          - Decide which to keep, and rebuild the machines of the other one, or remove them from the inventory.
-          - "{{ caisson_trial.stderr }}"
+          - >-
+            This machine belongs to the cluster {{ caisson_machine.cluster }}, which has
+            {{ caisson_repositories.stdout_lines | length if caisson_repositories.rc == 0 else 'an unknown number of' }}
+            repositories. Other machines run another cluster, so nothing was joined. Do not rebuild any machine yet.
+          - >-
+            Run `systemctl stop caisson` on the machines of the cluster that you give up, and run the playbook again.
+            After a recovery, give up the old cluster. The next run joins only nodes that the other cluster succeeds,
+            and tells you what to do about the rest.
 
 - name: Choose the node that admits the others
   ansible.builtin.set_fact:
@@ -81,3 +77,11 @@
   loop_control:
     loop_var: caisson_turn
   when: inventory_hostname == caisson_turn
+
+# A node whose disk was kept when its system was reinstalled has its vote, but listens for clients only on loopback.
+- name: Give nodes their configuration back, one at a time
+  ansible.builtin.include_tasks: configure.yml
+  loop: "{{ caisson_working | selectattr('lacks_configuration') | map(attribute='name') | list }}"
+  loop_control:
+    loop_var: caisson_turn
+  when: inventory_hostname == caisson_turn and caisson_init is skipped

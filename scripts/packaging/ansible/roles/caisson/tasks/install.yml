@@ -25,9 +25,25 @@
     get_checksum: false
   register: caisson_program
 
+- name: Read the node's identity
+  ansible.builtin.slurp:
+    path: /var/lib/caisson/node.json
+  register: caisson_identity
+  failed_when: false
+
+- name: Judge the machine before anything starts
+  ansible.builtin.import_tasks: judge.yml
+
+# After a recovery, stopped nodes of the old cluster could form a quorum again, and accept pushes that are then lost.
+# If machines have the data of different clusters, a stopped node starts only when it has joined.
+- name: Start the installed node
+  ansible.builtin.import_tasks: start.yml
+  when: caisson_program.stat.exists and (caisson_machine.is_empty or caisson_clusters | length <= 1)
+  vars:
+    caisson_clusters: "{{ caisson_machines | rejectattr('is_empty') | map(attribute='cluster') | select | unique | list }}"
+
 - name: Ask the installed node
   ansible.builtin.import_tasks: status.yml
-  when: caisson_program.stat.exists
 
 # Nodes of a cluster are upgraded later, one at a time. A node that does not answer may be one of them.
 - name: Install the packages on machines outside of a cluster
@@ -43,6 +59,9 @@
       ansible.builtin.apt:
         deb: "{{ item }}"
       loop: "{{ caisson_cached_packages }}"
+
+    - name: Start the new node
+      ansible.builtin.import_tasks: start.yml
 
     - name: Ask the new node
       ansible.builtin.import_tasks: status.yml

@@ -4,8 +4,8 @@
   any_errors_fatal: true
   # A login that root has stored must not send the commands to another registry.
   environment:
-    HOME: "{{ caisson_cache }}"
-    XDG_CONFIG_HOME: "{{ caisson_cache }}"
+    XDG_STATE_HOME: "{{ caisson_cache }}"
+    XDG_RUNTIME_DIR: "{{ caisson_cache }}"
   block:
     - name: Check the input
       ansible.builtin.import_tasks: check.yml
@@ -35,3 +35,7 @@
     - name: Set up the nightly backup
       ansible.builtin.import_tasks: backup.yml
       when: inventory_hostname == caisson_backup_host
+
+    - name: End the nightly backup on its earlier machine
+      ansible.builtin.import_tasks: backup_end.yml
+      when: inventory_hostname != caisson_backup_host

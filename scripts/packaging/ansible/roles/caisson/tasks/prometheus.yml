@@ -69,9 +69,8 @@
   delegate_to: localhost
   become: false
   run_once: true # noqa: run-once[task]
-  environment:
-    HOME: "{{ lookup('ansible.builtin.env', 'HOME') }}"
   vars:
+    ansible_become: false # The variable of an inventory would win over the keyword.
     caisson_output: "{{ [caisson_folder, caisson_prometheus | expanduser] | path_join }}"
   block:
     - name: Create the folder for Prometheus

@@ -1,4 +1,5 @@
 caisson_hosts: "{{ groups[caisson_group] }}"
+caisson_machines: "{{ caisson_hosts | map('extract', hostvars, 'caisson_machine') | list }}"
 caisson_folder: "{{ inventory_dir | default(lookup('ansible.builtin.env', 'PWD'), true) }}"
 caisson_architecture: "{{ {'x86_64': 'amd64', 'aarch64': 'arm64'}[ansible_facts.architecture] | default('unknown') }}"
 caisson_package_folder: "{{ [caisson_folder, caisson_packages | expanduser] | path_join }}"
