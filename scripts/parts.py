@@ -74,8 +74,7 @@ UNIT_FILES = find("unit/*/*.c")
 END_TO_END_FILES = find("nemesis/*/test_*.py") | find("released/test_*.py") | find("cluster/*/test_*.py")
 FEATURES = sorted({path.split("/")[2] for path in [*UNIT_FILES.values(), *find("*/*/test_*.py").values()]})
 # Each of these takes minutes, so a late start would leave the cores idle.
-LONGEST_FILES = ("test_manual", "test_take_over", "test_page", "test_drill", "test_production", "test_upgrades",
-                 "test_ansible")
+LONGEST_FILES = ("test_manual", "test_take_over", "test_page", "test_drill", "test_production", "test_upgrades")
 
 
 def named(names: str) -> list[str]:
@@ -199,6 +198,7 @@ PROGRAMS = [Build("release"), Build("asan", NODES)]  # The sanitized build is al
 TOOLS = [*(Check(f"build the release {release}", f"tests/released/build-old {release}")
            for release in ("oldest", "level-7", "previous")),
          *(Check(f"prepare {tool}", f"{PYTHON} tests/support/programs/{tool}.py") for tool in ("samba", "go_tool"))]
+PLAYBOOK = named("test_ansible")
 
 LONG_PARTS = {
     "programs": Part("this machine's builds", "--long", [*PROGRAMS, *HARDENING]),
@@ -207,7 +207,9 @@ LONG_PARTS = {
         CONFIGURE, Check("clang-tidy and cppcheck", "scripts/check-tidy")]),
     "released": Part("the data of all releases", "--tests", [Build("release"), Pytest(["tests/released"])]),
     **{f"long-{group}": Part(f"the slow and long tests of: {features}", "--long", [
-        *PROGRAMS, *TOOLS, Pytest(files_of(features), LONG)]) for group, features in GROUPS.items()},
+        *PROGRAMS, *TOOLS, Pytest(files_of(features), LONG, without=PLAYBOOK)]) for group, features in GROUPS.items()},
+    "playbook": Part("the Ansible playbook, on machines with systemd", "--long", [
+        Build("release"), *TOOLS, Pytest(PLAYBOOK, LONG, workers=1)]),
     "alone": Part("the tests with tight time limits", "--long", [*PROGRAMS, Pytest(END_TO_END, ALONE, workers=1)]),
     "simulator": Part("all seeds of the simulator, also with a sanitized libraft, and the seeded bugs", "--tests", [
         Build("release"), Ctest("release", "^sim/"),

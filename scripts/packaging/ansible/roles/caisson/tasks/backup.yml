@@ -67,7 +67,7 @@
   failed_when: false
 
 # Only a backup shows that the settings work.
-- name: Create a backup, unless one has succeeded with these settings
+- name: Create a backup, unless one has succeeded with these settings # noqa: no-handler
   when: >-
     caisson_backup_settings is changed or 'Active: failed' in caisson_last_backup.stdout
     or (caisson_versions.results[1].stdout | from_json).cluster not in caisson_backups.stdout
