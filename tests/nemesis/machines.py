@@ -109,7 +109,7 @@ class Machines(caisson.Cluster):  # pylint: disable=super-init-not-called
                               env={**os.environ, **variables}, check=False)
         if check and done.returncode != 0:
             raise AssertionError(f"{command}: {done.returncode}: {done.stdout}{done.stderr}\n{self.log(node)[-3000:]}")
-        if "cluster init" in command:  # It may have made a new one.
+        if "cluster init" in command and "--dry-run" not in command:  # It may have made a new one.
             with contextlib.suppress(FileNotFoundError):
                 self.passwords[node] = (home / "etc" / "caisson" / "admin-password").read_text()
         return done

@@ -112,7 +112,7 @@ def test_init_suggests_a_start_command_with_the_requested_addresses(run, tmp_pat
 def test_init_corrects_the_address_of_a_node_that_never_ran(run, tmp_path):
     init = ("cluster", "init", "--data-dir", tmp_path / "a", "--name", "a", "--address")
     assert "behind NAT" in run(*init, "192.0.2.1").stderr
-    assert run(*init, "192.0.2.1").returncode == 4
+    assert "Nothing was changed" in run(*init, "192.0.2.1").stdout
     assert run(*init, "127.0.0.9").returncode == 0
     assert json.loads((tmp_path / "a" / "node.json").read_text())["raft_address"] == "127.0.0.9:5100"
 
@@ -121,6 +121,6 @@ def test_a_dry_run_of_init_makes_no_directory(run, tmp_path):
     init = ("cluster", "init", "--data-dir", tmp_path / "a", "--name", "a")
     assert "+ node a" in run(*init, "--dry-run").stdout and not (tmp_path / "a").exists()
     assert json.loads(run(*init, "-o", "json").stdout).keys() >= {"cluster", "id", "password", "token"}
-    assert run(*init, "--dry-run").returncode == run(*init).returncode != 0
+    assert run(*init[:-1], "other", "--dry-run").returncode == run(*init[:-1], "other").returncode == 4
     quiet = run("cluster", "init", "--data-dir", tmp_path / "b", "--name", "b", "-q")
     assert quiet.stdout == "b\n" and "password" in quiet.stderr
