@@ -42,7 +42,7 @@ def test_the_search_finds_pages_for_users(site, open_browser):
         threading.Thread(target=server.serve_forever, daemon=True).start()
         try:
             page = open_browser(f"http://127.0.0.1:{server.server_port}")
-            page.open("docs/install/checklist.html")
+            page.driver.get(page.url + "docs/install/checklist.html")
             page.until("article li", "Open port 5000 to clients")
             page.fill("query", "stranded", within="header")
             page.until(".md-search-result__link", "Nodes: maintenance", seconds=30)
