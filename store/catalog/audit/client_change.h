@@ -22,7 +22,7 @@ struct client_change {
     struct bytes tag;    /* It is empty unless a tag has changed. */
 };
 
-/* Returns false if the event log has none. It reads that log backward, up to EVENTS_KEPT events. */
+/* Reads the event log and the audit trail backward. Returns false if they have none. */
 bool catalog_last_client_change(struct catalog_txn *txn, struct client_change *out);
 
 #endif
