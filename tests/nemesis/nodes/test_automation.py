@@ -63,8 +63,10 @@ def test_init__replaces_only_a_registry_that_no_client_has_changed(made):
     found = {}
     for node, use in uses.items():
         them.run(node, "systemctl start && caisson health --wait 30s && " + use.replace("HOME", str(them.home(node))))
-        found[node] = data_of(them, node, "caisson cluster init")
         is_kept = node > 2
+        trial = data_of(them, node, "caisson cluster init --dry-run")
+        assert [change["action"] for change in trial["changes"]] == ["change" if is_kept else "add"], use
+        found[node] = data_of(them, node, "caisson cluster init")
         assert found[node]["changed"] and (found[node]["cluster"] == image["cluster"]) == is_kept, use
         assert found[node]["name"] == ("host-1" if is_kept else f"host-{node}")
         assert ((them.data_dir(node) / "tls" / "ca.crt").read_text() == key) == is_kept
@@ -74,6 +76,14 @@ def test_init__replaces_only_a_registry_that_no_client_has_changed(made):
     assert them.call(1, "/api/v1/users").status == 200
     assert them.call(1, "/api/v1/users", auth=("admin", "password-1")).status == 401
     them.run(3, "caisson group show web && systemctl stop")  # It has the cluster ID of machine 4.
+
+
+def test_init__says_that_the_registry_is_new_and_a_move_keeps_it(made):
+    them = made(2, config=CONFIG)
+    said = them.run(1, "caisson cluster init").stdout
+    assert "new, empty registry" in said and "the new password is in" in said and join_line(said), said
+    before = identity(them, 2)["cluster"]
+    assert data_of(them, 2, "caisson node move")["cluster"] == before
 
 
 def test_repeats__change_and_restart_nothing(made):
@@ -110,6 +120,14 @@ def test_repeats__change_and_restart_nothing(made):
         assert data_of(them, node, command)["changed"] and them.pid(node) == pid
         them.run(node, f"curl -fsS --cacert {them.dir}/ca.pem --resolve registry.example:5000:127.0.0.1 "
                        "https://registry.example:5000/healthz")
+
+
+def test_repeats__start_a_stopped_node_and_say_so(made):
+    them = made(1, config=CONFIG)
+    token = data_of(them, 1, "caisson cluster init")["token"]
+    them.run(1, "systemctl stop")
+    again = data_of(them, 1, "caisson cluster init")
+    assert again["changed"] and again["token"] == token and them.is_ready(1)
 
 
 def test_repeats__of_init_in_a_directory(made):
