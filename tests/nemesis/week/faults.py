@@ -1,4 +1,6 @@
 """One fault at a time, as often at the leader as at any node. After each, the cluster must become healthy."""
+import time
+
 import caisson
 import fault_io
 
@@ -11,11 +13,16 @@ def wait_healthy(week):
         return all(view["can_lose_a_node"]["yes"] and view["repair"]["missing_blobs"] == 0 and
                    [one["role"] in ("leader", "follower") and one["reachable"] for one in view["members"]] == [True] * 3
                    for view in map(week.cluster.status, world.NODES))
+
+    def is_healthy_or_ends_the_day():
+        """The others pause if the repair does not catch up beside them. That is no missed limit."""
+        if time.monotonic() > evening:
+            week.is_day.clear()
+        return is_healthy()
+
+    evening = time.monotonic() + 2 * caisson.BUSY
     try:
-        caisson.wait_until(is_healthy, 1, "")
-    except AssertionError:
-        week.is_day.clear()
-        caisson.wait_until(is_healthy, 90, f"the cluster is healthy\n{week.cluster.logs()}")
+        caisson.wait_until(is_healthy_or_ends_the_day, 90, f"the cluster is healthy\n{week.cluster.logs()}")
     finally:
         week.is_day.set()
 

@@ -188,7 +188,8 @@ class Team(Actor):
             repository.name, repository.alias = new, old if alias else None
             self.former_names.append(old)
         else:
-            assert b"quota" in answer.body, (old, new, answer)
+            # Other actors set holds, and a rename that meets one half way is refused as a whole.
+            assert b"quota" in answer.body or b"just created or lifted" in answer.body, (old, new, answer)
         repository.images = dict.fromkeys(had, time.monotonic())
         for name in filter(None, (repository.name, repository.alias)):
             images.pull(self.week, name, (image := self.rng.choice(list(had))).digest, image)
