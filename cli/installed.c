@@ -72,8 +72,9 @@ enum error installed_peek(const struct installed *node, const struct data_state 
     return error;
 }
 
-enum error installed_check_unused(const struct installed *node, const struct data_state *data_state,
-                                  struct reason *why)
+/* After OK, *is_untouched says whether no client has changed it at all. */
+static enum error check_unused(const struct installed *node, const struct data_state *data_state,
+                               bool *is_untouched, struct reason *why)
 {
     const char *directory = node->config.data_dir;
     /* A node that was stopped while it replayed its log may have blobs that its catalog does not
@@ -88,9 +89,11 @@ enum error installed_check_unused(const struct installed *node, const struct dat
                     data_state->finding.text);
     }
     if (!has_blobs && cluster_files_never_ran(directory)) {
+        *is_untouched = true;
         return OK;
     }
     error = installed_peek(node, data_state, &counts, why);
+    *is_untouched = counts.is_untouched;
     if (error != OK || (!has_blobs && counts.members <= 1 && counts.users <= 1 &&
                         counts.repositories == 0 && counts.blobs == 0 && counts.pipelines == 0)) {
         return error;
@@ -103,17 +106,21 @@ enum error installed_check_unused(const struct installed *node, const struct dat
                 cli_plural((int64_t)counts.members));
 }
 
+enum error installed_check_unused(const struct installed *node, const struct data_state *data_state,
+                                  struct reason *why)
+{
+    bool is_untouched;
+
+    return check_unused(node, data_state, &is_untouched, why);
+}
+
 enum error installed_check_untouched(const struct installed *node,
                                      const struct data_state *data_state, struct reason *why)
 {
-    struct catalog_peek peek = {0};
-    enum error error = installed_check_unused(node, data_state, why);
+    bool is_untouched = false;
+    enum error error = check_unused(node, data_state, &is_untouched, why);
 
-    if (error != OK || cluster_files_never_ran(node->config.data_dir)) {
-        return error;
-    }
-    error = installed_peek(node, data_state, &peek, why);
-    if (error == OK && !peek.is_untouched) {
+    if (error == OK && !is_untouched) {
         return fail(why, ERROR_EXISTS, "the registry in %s has been changed by a client",
                     node->config.data_dir);
     }

@@ -242,8 +242,11 @@ enum error installed_change(const struct installed *node, struct installed_chang
     enum error error, of_start;
 
     change->is_made = change->is_started = false;
-    error = node->is_service ? check_tls(node, why) : change_stopped(node, change, why);
-    if (error != OK || !node->is_service) {
+    if (!node->is_service) {
+        return change_stopped(node, change, why);
+    }
+    error = check_tls(node, why);
+    if (error != OK) {
         return error;
     }
     hold_signals(true);
