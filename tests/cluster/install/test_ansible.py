@@ -80,6 +80,19 @@ def test_a_system_is_reinstalled_around_its_data_disk_and_the_backup_moves(shell
         sed -i /caisson_backup_host/d inventory.yml""")
 
 
+def test_one_machine_is_restored_from_a_snapshot(shell):
+    shell("""
+        on 3 'systemctl stop caisson; cp -a /var/lib/caisson /root/snapshot; systemctl start caisson'
+        within 60 is_healthy
+        skopeo copy -q docker://nginx:1.27 docker://registry.example:5000/prod/shop/web:late
+        sleep 3 # The leader notes how far each node is once a second.
+        on 3 'systemctl stop caisson; find /var/lib/caisson -mindepth 1 -delete; cp -a snapshot/. /var/lib/caisson/'
+        on 3 'rm -r snapshot'
+        playbook
+        is_healthy
+        has_release late""")
+
+
 def test_after_a_recovery_the_old_cluster_does_not_start_again(shell):
     shell("""
         for number in 1 2 3; do on $number 'systemctl stop caisson'; done
