@@ -297,12 +297,8 @@ static bool keeps_its_tags(const struct promotion_item *item)
     return item->n_tags > 0;
 }
 
-bool release_effect_is_none(struct catalog_txn *txn, const struct promotion *promotion,
-                            struct bytes repository, struct pipeline **pipeline)
+bool release_effect_may_be_none(const struct promotion *promotion, struct bytes repository)
 {
-    json_t *effect;
-    bool is_none;
-
     if (!promotion_is(promotion, KIND_PROMOTE) || promotion->n_items < 2) {
         return false;
     }
@@ -312,10 +308,13 @@ bool release_effect_is_none(struct catalog_txn *txn, const struct promotion *pro
             return false;
         }
     }
-    /* An image that has kept its tags may still become current again. */
-    effect = release_effect_json(txn, promotion, repository, pipeline);
-    is_none = json_array_size(json_object_get(effect, "entering")) == 0 &&
-              json_array_size(json_object_get(effect, "replaced")) == 0;
-    json_decref(effect);
-    return is_none;
+    return true;
+}
+
+bool release_effect_is_none(const struct promotion *promotion, struct bytes repository,
+                            const json_t *effect)
+{
+    return release_effect_may_be_none(promotion, repository) &&
+           json_array_size(json_object_get(effect, "entering")) == 0 &&
+           json_array_size(json_object_get(effect, "replaced")) == 0;
 }

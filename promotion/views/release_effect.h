@@ -21,8 +21,11 @@ struct promotion;
 json_t *release_effect_json(struct catalog_txn *txn, const struct promotion *promotion,
                             struct bytes repository, struct pipeline **pipeline);
 /* A release of many services names all of them, although it changes only a few. Returns true if the
- * promotion has several images, and moves no tag and changes no release in this repository. */
-bool release_effect_is_none(struct catalog_txn *txn, const struct promotion *promotion,
-                            struct bytes repository, struct pipeline **pipeline);
+ * promotion has several images, and moves no tag in this repository. It reads nothing. */
+bool release_effect_may_be_none(const struct promotion *promotion, struct bytes repository);
+/* The same, if no release changes either: an image that keeps its tags may become current again.
+ * effect: the result of release_effect_json() for this repository, or NULL if it gave none. */
+bool release_effect_is_none(const struct promotion *promotion, struct bytes repository,
+                            const json_t *effect);
 
 #endif

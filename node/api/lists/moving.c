@@ -15,6 +15,7 @@
 #include "promotion/gates/gate.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
+#include "promotion/views/release_effect.h"
 #include "promotion/views/view.h"
 #include "store/catalog/stamps.h"
 
@@ -33,6 +34,7 @@ struct moving {
     struct catalog_txn *txn;
     struct access_view access;
     const struct pipeline *pipeline;
+    struct pipeline *target_pipeline; /* release_effect_json() keeps it for its next call. */
     struct one *list; /* The latest request first. */
     size_t n, capacity;
     json_t *by_target; /* {"prod/shop/web": [[promotion, item], ...]}, as indexes. */
@@ -104,6 +106,7 @@ void moving_close(struct moving *moving)
         promotion_destroy(&moving->list[i].promotion);
         json_decref(moving->list[i].state);
     }
+    pipeline_release(moving->target_pipeline);
     json_decref(moving->by_target);
     free(moving->list);
     free(moving);
@@ -196,6 +199,23 @@ static void add_leaving(struct moving *moving, const struct promotion *promotion
     json_object_set_new(value, "deleted_tags", deleted);
 }
 
+/* False if the caller may not know. */
+static bool leaves_unchanged(struct moving *moving, const struct promotion *promotion,
+                             struct bytes target)
+{
+    json_t *effect;
+    bool is_none;
+
+    if (!promotion_target_is_visible(&moving->access, target) ||
+        !release_effect_may_be_none(promotion, target)) {
+        return false;
+    }
+    effect = release_effect_json(moving->txn, promotion, target, &moving->target_pipeline);
+    is_none = release_effect_is_none(promotion, target, effect);
+    json_decref(effect);
+    return is_none;
+}
+
 static json_t *promotion_json(struct moving *moving, struct one *one, size_t i)
 {
     const struct promotion *promotion = &one->promotion;
@@ -219,7 +239,9 @@ static json_t *promotion_json(struct moving *moving, struct one *one, size_t i)
         json_array_append_new(tags, json_of_text(item->tags[k].name));
     }
     json_object_set_new(value, "tags", tags);
-    promotion_mark_unchanged(moving->txn, &moving->access, promotion, item->target, value);
+    if (leaves_unchanged(moving, promotion, item->target)) {
+        json_object_set_new(value, "is_unchanged", json_true());
+    }
     if (promotion->n_leaving > 0 && promotion_begins_target(promotion, i)) {
         add_leaving(moving, promotion, item->target, value);
     }

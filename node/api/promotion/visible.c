@@ -137,7 +137,18 @@ static void add_linked(const struct exchange *exchange, struct catalog_txn *txn,
     json_object_set_new(document, "linked", list);
 }
 
-/* "releases": what the promotion does in each of its repositories that the caller may see. */
+/* items: their views, still one for each item of the promotion. */
+static void mark_unchanged(const struct promotion *promotion, struct bytes target, json_t *items)
+{
+    for (size_t i = 0; i < promotion->n_items; i++) {
+        if (bytes_equal(promotion->items[i].target, target)) {
+            json_object_set_new(json_array_get(items, i), "is_unchanged", json_true());
+        }
+    }
+}
+
+/* "releases": what the promotion does in each of its repositories that the caller may see. The
+ * items of those that it leaves as they are get "is_unchanged". */
 static void add_effects(struct catalog_txn *txn, const struct access_view *access,
                         const struct promotion *promotion, json_t *document)
 {
@@ -146,28 +157,21 @@ static void add_effects(struct catalog_txn *txn, const struct access_view *acces
 
     for (size_t i = 0; i < promotion_size(promotion); i++) {
         struct bytes target = promotion->items[i].target;
-        json_t *effect = promotion_begins_target(promotion, i) &&
-                                 promotion_target_is_visible(access, target)
-                             ? release_effect_json(txn, promotion, target, &pipeline)
-                             : NULL;
+        json_t *effect;
 
+        if (!promotion_begins_target(promotion, i) ||
+            !promotion_target_is_visible(access, target)) {
+            continue;
+        }
+        effect = release_effect_json(txn, promotion, target, &pipeline);
+        if (release_effect_is_none(promotion, target, effect)) {
+            mark_unchanged(promotion, target, json_object_get(document, "items"));
+        }
         if (effect != NULL) {
             json_array_append_new(effects, effect);
         }
     }
     json_object_set_new(document, "releases", effects);
-    pipeline_release(pipeline);
-}
-
-void promotion_mark_unchanged(struct catalog_txn *txn, const struct access_view *access,
-                              const struct promotion *promotion, struct bytes target, json_t *view)
-{
-    struct pipeline *pipeline = NULL;
-
-    if (promotion_target_is_visible(access, target) &&
-        release_effect_is_none(txn, promotion, target, &pipeline)) {
-        json_object_set_new(view, "is_unchanged", json_true());
-    }
     pipeline_release(pipeline);
 }
 
@@ -195,17 +199,15 @@ json_t *promotion_visible_view(struct exchange *exchange, struct catalog_txn *tx
         json_object_set_new(document, "receipts_pending", json_true());
     }
     exchange_view_access(exchange, txn, &access);
+    add_effects(txn, &access, promotion, document);
     for (i = promotion->n_items; i-- > 0;) {
         if (!promotion_item_is_visible(&access, &promotion->items[i])) {
             json_array_remove(items, i);
             drop_moved(&promotion->items[i], moved);
         } else {
             add_versions(txn, &access, &promotion->items[i], json_array_get(items, i), moved);
-            promotion_mark_unchanged(txn, &access, promotion, promotion->items[i].target,
-                                     json_array_get(items, i));
         }
     }
-    add_effects(txn, &access, promotion, document);
     withdrawn_describe(exchange, txn, promotion, document);
     promotion_hide_texts(exchange, txn, promotion, document);
     return document;

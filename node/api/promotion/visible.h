@@ -32,9 +32,5 @@ void promotion_add_approvers(struct exchange *exchange, struct catalog_txn *txn,
  * by those in the source; null if the caller may see none. The caller owns it. */
 json_t *promotion_item_version(struct catalog_txn *txn, const struct access_view *access,
                                const struct promotion_item *item);
-/* Set "is_unchanged" in the view of an item, if the promotion leaves its target as it is, and the
- * caller may know that. */
-void promotion_mark_unchanged(struct catalog_txn *txn, const struct access_view *access,
-                              const struct promotion *promotion, struct bytes target, json_t *view);
 
 #endif
