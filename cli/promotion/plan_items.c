@@ -56,14 +56,17 @@ bool cli_plan_leaves_all_tags(const json_t *promotion)
     bool has_some = false;
     size_t i;
 
+    if (is_achieved(promotion)) {
+        return true;
+    }
     json_array_foreach(json_object_get(promotion, "items"), i, item)
     {
         if (moves_tag(item)) {
-            return is_achieved(promotion);
+            return false;
         }
         has_some |= has_tags(item);
     }
-    return has_some || is_achieved(promotion);
+    return has_some;
 }
 
 /* The short form only counts the images that stay as they are. item may be NULL. */

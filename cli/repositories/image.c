@@ -114,7 +114,8 @@ static int note_coverage(const json_t *document)
 
 /* Scripts rely on exact names, but somebody who asks for log4j also means log4j-core. Names the
  * packages that have the text in their name, except for those of the listed findings (NULL: none).
- * A node of an earlier version finds only the exact name. */
+ * A script neither waits for this second search nor fails with it. A node of an earlier version
+ * finds only the exact name. */
 static int note_similar_packages(const struct cli_client *client, const char *text,
                                  const char *repository, const json_t *listed)
 {
@@ -125,8 +126,7 @@ static int note_similar_packages(const struct cli_client *client, const char *te
     size_t i;
     int code;
 
-    if (cli_wants_data() || cli_is_quiet() || strlen(text) < PART_MIN ||
-        strlen(text) > SCAN_QUERY_MAX) {
+    if (!cli_is_brief() || strlen(text) < PART_MIN || strlen(text) > SCAN_QUERY_MAX) {
         return CLI_OK;
     }
     buffer_init(&path, CLI_URL_MAX);
@@ -445,7 +445,7 @@ static int run_search(const struct cli_args *args)
         cli_list_print(document, print_found);
         code = note_coverage(document);
     }
-    if (code == CLI_OK && cli_is_brief() && is_nothing_found(document)) {
+    if (code == CLI_OK && is_nothing_found(document)) {
         code = note_similar_packages(args->client, args->items[0], NULL, NULL);
     }
     if (json_is_true(json_object_get(document, "is_cut"))) {

@@ -264,9 +264,14 @@ def test_the_command_line_names_packages_with_a_similar_name(cluster, worker):
     worker.scan(push(worker, "1"), [Finding("CVE-2021-44228", "critical", f"{name}-core", "2.14")],
                 installed=f"{name}-api\t2.14\n")
     worker.scan(push(worker, "2"), [], installed=f"{name}\t1.2\n")
-    text = run(cluster, "image", "list", "--package", name)
+
+    def at_terminal(*arguments):
+        with Terminal(*arguments, env=environment(cluster), columns=200) as terminal:
+            return terminal.wait()
+
+    text = at_terminal("image", "list", "--package", name)
     assert set(re.search("similar name include (.*): to list", text)[1].split(", ")) == {f"{name}-api", f"{name}-core"}
     assert "web:2" in text and "web:1" not in text
-    assert "similar" not in run(cluster, "image", "list", "--package", f"{name}-core")
-    with Terminal("search", f"{name}-c", env=environment(cluster)) as terminal:
-        assert f"similar name include {name}-core:" in terminal.wait()
+    assert "similar" not in at_terminal("image", "list", "--package", f"{name}-core")
+    assert f"similar name include {name}-core:" in at_terminal("search", f"{name}-c")
+    assert "similar" not in run(cluster, "image", "list", "--package", name)
