@@ -2,7 +2,7 @@
 cmake_minimum_required(VERSION 3.25)
 project(caisson VERSION 0.11.0 LANGUAGES C)
 # 1 only in the commits of a release. Otherwise, `caisson version` says that this is a development version.
-set(CAISSON_IS_RELEASE 0)
+set(CAISSON_IS_RELEASE 1)
 
 set(CMAKE_C_STANDARD 17)
 set(CMAKE_C_STANDARD_REQUIRED ON)
