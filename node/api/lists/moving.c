@@ -35,7 +35,7 @@ struct moving {
     struct access_view access;
     const struct pipeline *pipeline;
     struct pipeline *target_pipeline; /* release_effect_json() keeps it for its next call. */
-    struct one *list; /* The latest request first. */
+    struct one *list;                 /* The latest request first. */
     size_t n, capacity;
     json_t *by_target; /* {"prod/shop/web": [[promotion, item], ...]}, as indexes. */
 };
