@@ -355,7 +355,8 @@ static void settle_cb(uv_timer_t *timer)
         error == ERROR_TOO_LARGE) { /* The promotion itself will report the excess. */
         fetch_end(fetch);
     } else if (clock_monotonic_ms() >= fetch->settle_ms) {
-        reason_prefix(&why, "the image was fetched, but is not kept");
+        reason_prefix(&why, "the image was fetched, but is not kept (if a quota is used up, "
+                            "`caisson quota list` shows it)");
         fetch_fail(fetch, ERROR_UNAVAILABLE, &why, 5);
     } else {
         if (++fetch->n_settles % LINK_TICKS == 0) {

@@ -47,3 +47,24 @@ size_t kept_list(json_t *kept, const struct tag_choice *choice, struct mirrored_
     }
     return n;
 }
+
+size_t kept_list_with_new(json_t *kept, const struct tag_choice *choice, struct mirrored_tag *out)
+{
+    json_t *others = json_copy(kept);
+    bool has_new = false;
+    size_t n = kept_list(kept, choice, out);
+
+    for (size_t i = 0; i < n; i++) {
+        has_new |= json_object_deln(others, (const char *)out[i].name.data, out[i].name.size) != 0;
+    }
+    for (void *at = json_object_iter(kept); at != NULL && n < MIRROR_TAGS_MAX;
+         at = json_object_iter_next(kept, at)) {
+        if (json_object_get(others, json_object_iter_key(at)) != NULL) {
+            out[n].name = bytes_of_string(json_object_iter_key(at));
+            out[n].digest = kept_digest(kept, out[n].name);
+            n++;
+        }
+    }
+    json_decref(others);
+    return has_new ? n : 0;
+}

@@ -1,8 +1,8 @@
 /* The steps of a sync. Each has one request under way, so they share a union:
  *
- *   (quarantines -->) list the tags --> choose --> for each: digest --> image --> date
- *                                                                                    |
- *   list the repositories (MIRROR_LIST) -----> report to the log <---- (receipts) <--+
+ *   (quarantines -->) list the tags --> (protect) --> for each: digest --> image --> date
+ *                                                                                       |
+ *   list the repositories (MIRROR_LIST) --------> report to the log <---- (receipts) <--+
  *
  * A tag that fails does not stop the others, but several in a row do, since the registry is
  * probably down. In case it is not, the next sync starts with another tag. A sync frees itself
@@ -49,6 +49,7 @@
 enum step {
     STEP_LIST,
     STEP_QUARANTINES,
+    STEP_PROTECT,
     STEP_TAG,
     STEP_IMAGE,
     STEP_DATE,
@@ -92,6 +93,8 @@ struct sync {
     uv_timer_t backoff;
 };
 
+static void tag_next(struct sync *sync);
+
 /* --- the end ---------------------------------------------------------------------------------- */
 
 static void sync_over(struct sync *sync)
@@ -132,32 +135,39 @@ static void proposed_cb(struct control_propose *request, enum error error,
     if (error == OK && !is_taken) {
         LOG_INFO("mirror %s, %s: %s", sync->plan.mirror, sync->plan.repository, result->why.text);
     }
-    if (is_taken || sync->is_canceled || (error == OK && result->error == ERROR_NOT_FOUND)) {
+    if (is_taken && sync->step == STEP_PROTECT) {
+        tag_next(sync);
+    } else if (is_taken || sync->is_canceled || (error == OK && result->error == ERROR_NOT_FOUND)) {
         sync_over(sync);
     } else {
         sync_back_off(sync);
     }
 }
 
-static void propose_report(struct sync *sync, struct mirror_sync *report)
+static void propose(struct sync *sync, enum step step, struct mirror_sync *report)
 {
     struct command_id id;
 
-    sync->step = STEP_LOG;
+    sync->step = step;
     report->mirror = bytes_of_string(sync->plan.mirror);
     report->repository = bytes_of_string(sync->plan.repository);
     report->revision = sync->plan.revision;
+    command_id_make(&id);
+    sync->request.propose = (struct control_propose){.data = sync};
+    buffer_init(&sync->request.propose.bytes, COMMAND_SIZE_MAX);
+    command_mirror_synced(&sync->request.propose.bytes, &id, BYTES_LITERAL("caisson"), report);
+    control_propose(sync->worker, &sync->request.propose, proposed_cb);
+}
+
+static void propose_report(struct sync *sync, struct mirror_sync *report)
+{
     report->began_ms = sync->plan.now_ms;
     report->as_of_ms = sync->plan.now_ms > sync->fresh_ms ? sync->plan.now_ms - sync->fresh_ms : 0;
     report->is_whole = sync->plan.is_whole && sync->list != NULL;
     report->images = sync->images;
     report->pulls = sync->pulls;
     report->trouble = bytes_of_string(sync->trouble.text);
-    command_id_make(&id);
-    sync->request.propose = (struct control_propose){.data = sync};
-    buffer_init(&sync->request.propose.bytes, COMMAND_SIZE_MAX);
-    command_mirror_synced(&sync->request.propose.bytes, &id, BYTES_LITERAL("caisson"), report);
-    control_propose(sync->worker, &sync->request.propose, proposed_cb);
+    propose(sync, STEP_LOG, report);
 }
 
 static void note_trouble(struct sync *sync, const char *what, const struct reason *why)
@@ -214,8 +224,6 @@ static void repositories_cb(struct remote_list *request)
 }
 
 /* --- tags ------------------------------------------------------------------------------------- */
-
-static void tag_next(struct sync *sync);
 
 static struct bytes tag_at(const struct sync *sync, size_t at)
 {
@@ -438,6 +446,34 @@ static void tag_next(struct sync *sync)
     }
 }
 
+/* Eviction spares only the tags that the log knows, and a sync can take hours. Report new tags
+ * before fetching them, with the result of the previous sync, which holds until this one ends.
+ * Returns false if nothing is reported. */
+static bool protect_new_tags(struct sync *sync)
+{
+    struct mirrored_tag *tags = memory_zero(MIRROR_TAGS_MAX * sizeof *tags);
+    size_t n = kept_list_with_new(sync->kept, &sync->choice, tags);
+    struct mirrored previous;
+    struct catalog_txn txn;
+    bool is_needed;
+
+    catalog_read(sync->worker->catalog, &txn);
+    is_needed = n > 0 && catalog_mirrored_one(&txn, bytes_of_string(sync->plan.repository),
+                                              bytes_of_string(sync->plan.mirror), &previous) == OK;
+    if (is_needed) {
+        propose(sync, STEP_PROTECT,
+                &(struct mirror_sync){.began_ms = previous.synced_ms,
+                                      .as_of_ms = previous.good_ms,
+                                      .images = previous.images,
+                                      .trouble = previous.trouble,
+                                      .tags = tags,
+                                      .n_tags = n});
+    }
+    catalog_read_end(&txn);
+    free(tags);
+    return is_needed;
+}
+
 static void tags_cb(struct remote_list *request)
 {
     struct sync *sync = request->data;
@@ -463,7 +499,9 @@ static void tags_cb(struct remote_list *request)
                                            sync->list, &sync->choice, &why) != OK) {
         note_trouble(sync, "its tags", &why);
     }
-    tag_next(sync);
+    if (sync->is_canceled || !protect_new_tags(sync)) {
+        tag_next(sync);
+    }
 }
 
 /* --- the start -------------------------------------------------------------------------------- */

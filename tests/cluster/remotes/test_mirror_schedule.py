@@ -212,6 +212,28 @@ def test_images_of_a_mirror_stay_when_room_is_short(nodes, hub, remote):
     assert remote.digest("kept", 2) and remote.blob(layers[0], 3).body == layers[0]
 
 
+@pytest.mark.long
+@pytest.mark.parametrize("earlier", [[], ["0"]], ids=["first sync", "later sync"])
+def test_new_tags_are_not_evicted_while_their_sync_runs(nodes, hub, remote, earlier):
+    """Room for only two of three images must not end as a complete mirror that lacks one."""
+    layers = {tag: random.Random(f"{remote.name} {tag}").randbytes(60_000) for tag in "123"}
+    quota = nodes.call(1, "/api/v1/quotas", "PUT", {"repositories": f"{remote.name}/**", "max_bytes": 150_000})
+    assert quota.status == 200, quota
+    for tag, layer in {"0": b"small", **layers}.items():
+        hub.push(APP, tag, [layer])
+    settings = {"remote": remote.name, "repositories": [APP], "every": "1h"}
+    mirror = Mirror(nodes, **settings, tags={"match": earlier or list(layers)})
+    before = mirror.settle()[f"{remote.name}/{APP}"] if earlier else {"time": None, "complete": None}
+    if earlier:
+        mirror.put(**settings, tags={"match": list(layers)})
+    wait_until(lambda: mirror.looks()[f"{remote.name}/{APP}"]["time"] != before["time"], 60, "the sync has ended")
+    look = mirror.looks()[f"{remote.name}/{APP}"]
+    assert "caisson quota list" in (look["trouble"] or ""), look
+    assert (look["complete"], look["tags"]) == (before["complete"], 3)
+    hub.mood.fail = "close"
+    assert [remote.blob(layer).body == layer for layer in layers.values()].count(True) == 2
+
+
 # --- limits and failures ------------------------------------------------------------------------------------------
 
 @pytest.mark.long
