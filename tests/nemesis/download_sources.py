@@ -107,7 +107,8 @@ class Member(Source):
         def find_askers():
             record = cold_content.record(self.cluster, layer.digest)
             askers = tuple(node for node in NODES if not self.file(node, layer).exists())
-            return len(record["holders"]) == 2 and len(askers) == 1 and askers
+            # While a copy moves to its designated node, that node would get the layer without a client.
+            return record["is_complete"] and len(record["holders"]) == 2 and len(askers) == 1 and askers
         layer.askers = caisson.wait_until(find_askers, 60, "two nodes have the layer")
         return layer
 

@@ -223,11 +223,19 @@ def test_new_tags_are_not_evicted_while_their_sync_runs(nodes, hub, remote, earl
         hub.push(APP, tag, [layer])
     settings = {"remote": remote.name, "repositories": [APP], "every": "1h"}
     mirror = Mirror(nodes, **settings, tags={"match": earlier or list(layers)})
-    before = mirror.settle()[f"{remote.name}/{APP}"] if earlier else {"time": None, "complete": None}
+
+    def sync_after(last):
+        def has_ended():
+            look = mirror.looks()[f"{remote.name}/{APP}"]
+            return look["time"] != last["time"] and look
+        return wait_until(has_ended, 60, "the sync has ended")
+
+    before = {"time": None, "complete": None}
     if earlier:
+        before = sync_after(before)
+        assert before["complete"], before
         mirror.put(**settings, tags={"match": list(layers)})
-    wait_until(lambda: mirror.looks()[f"{remote.name}/{APP}"]["time"] != before["time"], 60, "the sync has ended")
-    look = mirror.looks()[f"{remote.name}/{APP}"]
+    look = sync_after(before)
     assert "caisson quota list" in (look["trouble"] or ""), look
     assert (look["complete"], look["tags"]) == (before["complete"], 3)
     hub.mood.fail = "close"
