@@ -212,6 +212,30 @@ def test_images_of_a_mirror_stay_when_room_is_short(nodes, hub, remote):
     assert remote.digest("kept", 2) and remote.blob(layers[0], 3).body == layers[0]
 
 
+def test_a_running_sync_includes_old_and_new_tags_and_keeps_the_last_result(nodes, hub, remote):
+    def look_with(**expected):
+        def matches():
+            look = mirror.looks()[f"{remote.name}/{APP}"]
+            return expected.items() <= look.items() and look
+        return wait_until(matches, 60, f"the mirror has {expected}")
+
+    for tag in ("1.1", "1.2"):
+        hub.push(APP, tag, [tag.encode()])
+    hub.mood = Mood(fail={"blob": "wait"})
+    settings = {"remote": remote.name, "repositories": [APP], "every": "1h"}
+    mirror = Mirror(nodes, **settings, tags={"match": ["1.1", "1.2"]})
+    look_with(tags=2, time=None, complete=None)
+    hub.mood = Mood()
+    first = look_with(tags=2, images=2, trouble=None)
+    for tag in ("1.3", "1.4"):
+        hub.push(APP, tag, [tag.encode()])
+    hub.mood = Mood(fail={"blob": "wait"})
+    mirror.put(**settings, tags={"match": ["1.2", "1.3", "1.4"]})
+    assert look_with(tags=4) == {**first, "tags": 4}
+    hub.mood = Mood()
+    assert look_with(tags=3, trouble=None)["complete"] > first["complete"]
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("earlier", [[], ["0"]], ids=["first sync", "later sync"])
 def test_new_tags_are_not_evicted_while_their_sync_runs(nodes, hub, remote, earlier):
