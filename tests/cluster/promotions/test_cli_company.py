@@ -246,7 +246,9 @@ def test_a_release_that_returns_is_a_change_although_no_tag_moves(fresh_cluster,
     assert [item["target"] for item in data(company, *again)["items"] if item.get("is_unchanged")] == [
         f"test/billing/{staying}"]
     stranger = new_user(company.cluster, "stranger", ["pull", "push"], "dev/**")
-    assert [item.get("is_unchanged") for item in data(company, *again, auth=stranger)["items"]] == [None, None]
+    seen = data(company, *again, auth=stranger)
+    assert [item.get("is_unchanged") for item in seen["items"]] == [None, None]
+    assert (len(data(company, *again)["releases"]), seen["releases"]) == (2, [])
 
 
 def test_a_new_tag_is_a_change_and_a_single_image_is_never_left_out(fresh_cluster):

@@ -219,21 +219,21 @@ def test_a_running_sync_includes_old_and_new_tags_and_keeps_the_last_result(node
             return expected.items() <= look.items() and look
         return wait_until(matches, 60, f"the mirror has {expected}")
 
-    for tag in ("1.1", "1.2"):
+    for tag in ("1.0", "1.1", "1.2"):
         hub.push(APP, tag, [tag.encode()])
     hub.mood = Mood(fail={"blob": "wait"})
     settings = {"remote": remote.name, "repositories": [APP], "every": "1h"}
-    mirror = Mirror(nodes, **settings, tags={"match": ["1.1", "1.2"]})
-    look_with(tags=2, time=None, complete=None)
+    mirror = Mirror(nodes, **settings, tags={"match": ["1.*"]})
+    look_with(tags=3, time=None, complete=None)
     hub.mood = Mood()
-    first = look_with(tags=2, images=2, trouble=None)
+    first = look_with(tags=3, images=3, trouble=None)
     for tag in ("1.3", "1.4"):
         hub.push(APP, tag, [tag.encode()])
     hub.mood = Mood(fail={"blob": "wait"})
-    mirror.put(**settings, tags={"match": ["1.2", "1.3", "1.4"]})
-    assert look_with(tags=4) == {**first, "tags": 4}
+    mirror.put(**settings, tags={"match": ["1.1", "1.2", "1.3", "1.4"]})
+    assert look_with(tags=5) == {**first, "tags": 5}
     hub.mood = Mood()
-    assert look_with(tags=3, trouble=None)["complete"] > first["complete"]
+    assert look_with(tags=4, trouble=None)["complete"] > first["complete"]
 
 
 @pytest.mark.long
