@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 # Joins the web page into one document, so that nodes of two versions behind one name never mix
 # their files:
 #   cmake -DFOLDER=node/serve/page -DOUTPUT=page.html -P cmake/page.cmake

@@ -7,7 +7,8 @@
 
 static void test_password__hash_depends_on_password_and_salt(void **state)
 {
-    const uint8_t salt[PASSWORD_SALT_SIZE] = "0123456789abcdef", other[PASSWORD_SALT_SIZE] = "x";
+    [[gnu::nonstring]] const uint8_t salt[PASSWORD_SALT_SIZE] = "0123456789abcdef";
+    const uint8_t other[PASSWORD_SALT_SIZE] = "x";
     uint8_t a[PASSWORD_HASH_SIZE], b[PASSWORD_HASH_SIZE];
 
     (void)state;
