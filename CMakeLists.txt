@@ -1,8 +1,8 @@
 # Caisson: one library per top-level folder, one binary, one executable per test file.
 cmake_minimum_required(VERSION 4.4)
-project(caisson VERSION 0.11.0 LANGUAGES C)
+project(caisson VERSION 0.12.0 LANGUAGES C)
 # 1 only in the commits of a release. Otherwise, `caisson version` says that this is a development version.
-set(CAISSON_IS_RELEASE 1)
+set(CAISSON_IS_RELEASE 0)
 
 set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_STANDARD_REQUIRED ON)

@@ -50,6 +50,6 @@ ARG REVISION=""
 ARG CREATED=""
 LABEL org.opencontainers.image.title="Caisson" \
     org.opencontainers.image.description="A container registry that stays up when a server dies" \
-    org.opencontainers.image.version="0.11.0" \
+    org.opencontainers.image.version="0.12.0" \
     org.opencontainers.image.revision="${REVISION}" \
     org.opencontainers.image.created="${CREATED}"

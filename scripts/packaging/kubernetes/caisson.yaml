@@ -100,7 +100,7 @@ spec:
                 matchLabels: {app.kubernetes.io/name: caisson}
       containers:
         - name: caisson
-          image: registry.example/caisson:0.11.0
+          image: registry.example/caisson:0.12.0
           args: [serve, --config, /etc/caisson/caisson.yaml, --name, $(POD_NAME), --address, $(POD_NAME)-node]
           env:
             - name: POD_NAME

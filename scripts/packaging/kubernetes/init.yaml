@@ -23,7 +23,7 @@ spec:
     seccompProfile: {type: RuntimeDefault}
   containers:
     - name: init
-      image: registry.example/caisson:0.11.0
+      image: registry.example/caisson:0.12.0
       args: [cluster, init, --data-dir, /var/lib/caisson, --name, caisson-0, --address, caisson-0-node,
              --listen, "[::]:5000", --raft-listen, "[::]:5100", --data-listen, "[::]:5200"]
       securityContext:
