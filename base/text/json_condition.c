@@ -26,7 +26,7 @@ enum error json_condition_parse(const json_t *object, const char *place, struct 
 {
     static const char *const members[] = {"pointer", "op", "value", NULL};
     const json_t *pointer = json_object_get(object, "pointer");
-    size_t operator= JSON_EQUAL;
+    size_t operator = JSON_EQUAL;
     bool fits = true;
     enum error error = document_check_members(object, place, members, NULL, why);
 
@@ -37,7 +37,7 @@ enum error json_condition_parse(const json_t *object, const char *place, struct 
         return error;
     }
     *out = (struct json_condition){.pointer = json_string_value(pointer),
-                                   .operator=(enum json_operator) operator,
+                                   .operator = (enum json_operator)operator,
                                    .value = json_object_get(object, "value")};
     if (out->pointer == NULL || json_string_length(pointer) > POINTER_MAX ||
         (out->pointer[0] != '/' && out->pointer[0] != '\0')) {

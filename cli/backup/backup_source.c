@@ -227,7 +227,7 @@ static enum error open_content(struct backup_source *source, const struct digest
     stream->position = offset;
     stream->fd = -1;
     content_path(digest, paths[0]);
-    error = backup_store_read_begin(source->store, (const char(*)[BACKUP_STORE_PATH_MAX])paths, 1,
+    error = backup_store_read_begin(source->store, (const char (*)[BACKUP_STORE_PATH_MAX])paths, 1,
                                     ARCHIVED_FAILS, &stream->batch, why);
     if (error == OK && snprintf(path, sizeof path, "%s/%s", stream->batch.directory, paths[0]) >=
                            (int)sizeof path) {

@@ -233,14 +233,14 @@ static enum error read_one(struct reading *reading, const struct backup_store_ba
 /* Read some items in one batch. */
 static enum error read_batch(struct reading *reading, size_t from, size_t to, struct reason *why)
 {
-    char(*paths)[BACKUP_STORE_PATH_MAX] = memory_alloc((to - from) * sizeof *paths);
+    char (*paths)[BACKUP_STORE_PATH_MAX] = memory_alloc((to - from) * sizeof *paths);
     struct backup_store_batch batch;
     enum error error;
 
     for (size_t i = from; i < to; i++) {
         content_path(&reading->contents->items[i].digest, paths[i - from]);
     }
-    error = backup_store_read_begin(reading->store, (const char(*)[BACKUP_STORE_PATH_MAX])paths,
+    error = backup_store_read_begin(reading->store, (const char (*)[BACKUP_STORE_PATH_MAX])paths,
                                     to - from, ARCHIVED_FAILS, &batch, why);
     if (error == OK) {
         for (size_t i = from; i < to && error == OK; i++) {

@@ -22,8 +22,8 @@ struct kind {
     uint64_t for_ms; /* How long a note is valid. */
 };
 
-static const struct kind kinds[] = {
-    [NOTE_COPYING] = {"copy-", 7 * 24 * HOUR_MS}, [NOTE_REMOVING] = {"remove-", 3 * HOUR_MS}};
+static const struct kind kinds[] = {[NOTE_COPYING] = {"copy-", 7 * 24 * HOUR_MS},
+                                    [NOTE_REMOVING] = {"remove-", 3 * HOUR_MS}};
 
 struct note_search {
     const struct note *own;
@@ -81,8 +81,8 @@ static enum error check_others(struct backup_store *store, struct note_search *s
     char until[CLOCK_TEXT_MAX];
 
     if (error == OK && search->expired[0][0] != '\0') {
-        error = backup_store_remove(store, (const char(*)[BACKUP_STORE_PATH_MAX])search->expired, 1,
-                                    why);
+        error = backup_store_remove(store, (const char (*)[BACKUP_STORE_PATH_MAX])search->expired,
+                                    1, why);
     }
     if (error == OK && search->until_ms != 0) {
         clock_format(search->until_ms, until);
@@ -126,7 +126,7 @@ void note_take_back(struct backup_store *store, struct note *note)
         return;
     }
     memcpy(paths[0], note->path, sizeof paths[0]);
-    if (backup_store_remove(store, (const char(*)[BACKUP_STORE_PATH_MAX])paths, 1, &why) != OK) {
+    if (backup_store_remove(store, (const char (*)[BACKUP_STORE_PATH_MAX])paths, 1, &why) != OK) {
         cli_note("%s could not be removed: %s", note->path, why.text);
     }
     note->path[0] = '\0';

@@ -145,8 +145,8 @@ static enum error remove_paths(struct backup_store *store, struct pruning *pruni
     pruning->n = 0;
     return n == 0 || pruning->order->is_dry_run
                ? OK
-               : backup_store_remove(store, (const char(*)[BACKUP_STORE_PATH_MAX])pruning->paths, n,
-                                     why);
+               : backup_store_remove(store, (const char (*)[BACKUP_STORE_PATH_MAX])pruning->paths,
+                                     n, why);
 }
 
 /* The descriptions go first, and for good, so that after a crash no listed backup lacks a file. */

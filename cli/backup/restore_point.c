@@ -213,13 +213,13 @@ enum error restore_points_read_begin(struct backup_store *store,
                                      const char *ending, struct backup_store_batch *out,
                                      struct reason *why)
 {
-    char(*paths)[BACKUP_STORE_PATH_MAX] = memory_alloc((to - from) * sizeof *paths);
+    char (*paths)[BACKUP_STORE_PATH_MAX] = memory_alloc((to - from) * sizeof *paths);
     enum error error;
 
     for (size_t i = from; i < to; i++) {
         restore_point_path(points->items[i].name, ending, paths[i - from]);
     }
-    error = backup_store_read_begin(store, (const char(*)[BACKUP_STORE_PATH_MAX])paths, to - from,
+    error = backup_store_read_begin(store, (const char (*)[BACKUP_STORE_PATH_MAX])paths, to - from,
                                     ARCHIVED_IS_MISSING, out, why);
     free(paths);
     return error;
@@ -231,7 +231,7 @@ static enum error read_begin(struct backup_store *store, const char *name, const
     char paths[1][BACKUP_STORE_PATH_MAX];
 
     restore_point_path(name, ending, paths[0]);
-    return backup_store_read_begin(store, (const char(*)[BACKUP_STORE_PATH_MAX])paths, 1,
+    return backup_store_read_begin(store, (const char (*)[BACKUP_STORE_PATH_MAX])paths, 1,
                                    ARCHIVED_FAILS, out, why);
 }
 

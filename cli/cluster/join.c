@@ -159,7 +159,7 @@ static enum error check_request(struct join_request *request, struct config *pee
                                    &request->join.timeout_ms, why);
     }
     request->join.is_witness = given.is_witness;
-    request->join.peers = (const char(*)[80])peers->join_peers.items;
+    request->join.peers = (const char (*)[80])peers->join_peers.items;
     request->join.n_peers = peers->join_peers.n;
     return error;
 }

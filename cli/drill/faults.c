@@ -133,7 +133,7 @@ static uint64_t default_drain_ms(void)
 static void prepare_call(const struct drill_faults *injector, const char *action,
                          const struct drill_node *node, struct hook_call *call)
 {
-    char(*text)[TEXT] = call->text;
+    char (*text)[TEXT] = call->text;
 
     *call = (struct hook_call){.arguments = {injector->hook, action, node->name},
                                .environment = {text[0], text[1], text[2], text[3]},

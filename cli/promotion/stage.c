@@ -415,7 +415,7 @@ static int run_diff(const struct cli_args *args)
 /* --- the commands ----------------------------------------------------------------------------- */
 
 #define PIPELINE_OPTION CLI_OPTION("--pipeline", given.pipeline)
-#define PIPELINE_HELP   "  --pipeline NAME     only this pipeline; default: all that have the stage\n"
+#define PIPELINE_HELP "  --pipeline NAME     only this pipeline; default: all that have the stage\n"
 
 static const struct cli_option options[] = {PIPELINE_OPTION, {0}};
 static const struct cli_option show_options[] = {PIPELINE_OPTION,

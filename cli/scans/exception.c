@@ -194,8 +194,8 @@ static int find_only(const json_t *answer, const char *vulnerability, const char
             buffer_print(&names, "%s%s", n > 1 ? ", " : "", *out);
         }
     }
-    code = n > 1    ? cli_fail(CLI_USAGE, "%s has %zu exceptions, so specify one by its name: %s%s",
-                               vulnerability, n, buffer_string(&names), n > NAMES_SHOWN ? ", ..." : "")
+    code = n > 1 ? cli_fail(CLI_USAGE, "%s has %zu exceptions, so specify one by its name: %s%s",
+                            vulnerability, n, buffer_string(&names), n > NAMES_SHOWN ? ", ..." : "")
            : n == 1 ? cli_filtered_list_check(answer)
                     : CLI_OK;
     buffer_release(&names);

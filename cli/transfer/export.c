@@ -62,8 +62,7 @@ static const char *const export_usage =
     "Example:\n"
     "  caisson image export apps/web:1.4 'base/**' --to bundle.tar\n";
 
-struct export
-{
+struct export {
     struct cli_client client;
     struct target *cluster;
     struct source *source; /* The cluster as a source. */

@@ -38,7 +38,7 @@ static enum kinship ask_foreign(const struct recover_survey *survey,
             snprintf(foreign[n_foreign++], sizeof foreign[0], "%s", others[i].address);
         }
     }
-    return kinship_ask(survey->directory, survey->self->cluster, (const char(*)[80])foreign,
+    return kinship_ask(survey->directory, survey->self->cluster, (const char (*)[80])foreign,
                        n_foreign, notice);
 }
 

@@ -144,8 +144,11 @@ static const json_t *member_at(const json_t *value, const char *const *path)
 static enum error check_parameters(const json_t *predicate, const struct signer *signer,
                                    struct refusal *refusal)
 {
-#define IN_V1(name)  {"buildDefinition", "internalParameters", "github", name}
-#define IN_V02(name) {"invocation", "environment", name}
+#define IN_V1(name) {"buildDefinition", "internalParameters", "github", name}
+#define IN_V02(name)                                                                               \
+    {                                                                                              \
+        "invocation", "environment", name                                                          \
+    }
     static const struct {
         enum ci_claim claim;
         const char *path[5];

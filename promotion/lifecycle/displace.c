@@ -280,7 +280,7 @@ static void keep_rest(const struct command_context *context, const struct pipeli
 {
     const struct stage *stage = pipeline_stage(pipeline, commit->to);
     struct promotion *waiting = &displaced->promotion;
-    char(*versions)[TAG_MAX_SIZE + 1] = memory_alloc(waiting->n_items * sizeof *versions);
+    char (*versions)[TAG_MAX_SIZE + 1] = memory_alloc(waiting->n_items * sizeof *versions);
     bool has_changed = remove_items(context, commit, displaced);
     struct reason why;
     char text[96];

@@ -15,15 +15,15 @@ static bool follows_version(struct bytes version, struct bytes earlier)
     int order;
 
     if (!version_parse_release(version, &new) || !version_parse_release(earlier, &old) ||
-        (new.maturity != VERSION_FINAL &&old.maturity == VERSION_FINAL)) {
+        (new.maturity != VERSION_FINAL && old.maturity == VERSION_FINAL)) {
         return false;
     }
     if (release_version_compare(version, earlier, &order)) {
         return order >= 0;
     }
     /* 1.5.0-alpine may have come first, and must not keep the channel from 1.5.0. */
-    return new.variant.size == 0 && old.variant.size > 0 &&
-           new.n == old.n &&version_compare(&new, &old) >= 0;
+    return new.variant.size == 0 && old.variant.size > 0 && new.n == old.n &&
+           version_compare(&new, &old) >= 0;
 }
 
 /* The words after the commit ID that begin with a letter, as in 1a2b3c4-alpine. A time has none. */
@@ -145,7 +145,7 @@ bool stage_channel_prefers(const struct releases *target, const struct promotion
         return prefers_commit(target, item, other);
     }
     return follows_version(version, other_version) ||
-           (new.maturity == VERSION_FINAL &&old.maturity != VERSION_FINAL);
+           (new.maturity == VERSION_FINAL && old.maturity != VERSION_FINAL);
 }
 
 bool stage_channel_yields(struct catalog_txn *txn, const struct stage *stage, bool is_automatic,

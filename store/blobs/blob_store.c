@@ -96,8 +96,8 @@ static enum error store_sweep(struct blob_store *store, struct reason *why)
 static enum error store_open_all(struct blob_store *store, const char *directory,
                                  struct reason *why)
 {
-    static const char *const names[] = {
-        [DIGEST_SHA256] = "blobs/sha256", [DIGEST_SHA512] = "blobs/sha512"};
+    static const char *const names[] = {[DIGEST_SHA256] = "blobs/sha256",
+                                        [DIGEST_SHA512] = "blobs/sha512"};
     enum error error = directory_open(directory, "", &store->root, why);
 
     for (unsigned i = DIGEST_SHA256; i <= DIGEST_SHA512 && error == OK; i++) {

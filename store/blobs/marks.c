@@ -197,8 +197,8 @@ static DIR *directory_read(int fd, const char *name)
 enum error blob_shard_visit(struct blob_store *store, unsigned shard, blob_visit visit, void *data,
                             struct reason *why)
 {
-    static const char *const prefixes[] = {
-        [DIGEST_SHA256] = "sha256:", [DIGEST_SHA512] = "sha512:"};
+    static const char *const prefixes[] = {[DIGEST_SHA256] = "sha256:",
+                                           [DIGEST_SHA512] = "sha512:"};
     unsigned algorithm = shard < 256 ? DIGEST_SHA256 : DIGEST_SHA512;
     const struct dirent *entry;
     char name[3];

@@ -255,7 +255,7 @@ bool table_first_key(struct table_cursor cursor, struct table_key *out);
 /* NOLINTBEGIN(bugprone-macro-parentheses): the arguments are names of variables. */
 #define SCOPED_CURSOR(name) struct table_cursor name __attribute__((cleanup(table_cursor_close)))
 /* Declares row, a struct table_cursor. */
-#define ROW_FOR_EACH(row, cursor)       for (SCOPED_CURSOR(row) = (cursor); table_cursor_next(&row);)
+#define ROW_FOR_EACH(row, cursor) for (SCOPED_CURSOR(row) = (cursor); table_cursor_next(&row);)
 #define TABLE_FOR_EACH(row, txn, table) ROW_FOR_EACH (row, table_cursor(txn, table, BYTES_NONE, 0))
 /* record is a variable of the caller. bool next(struct table_cursor *, TYPE *record) fills it
  * from the next matching row, so the compiler checks its type. */

@@ -84,7 +84,7 @@ static void ask_work(uv_work_t *work)
     const struct self *self = search->call.worker->self;
 
     search->kinship = kinship_ask(self->config->data_dir, self->cluster,
-                                  (const char(*)[80])search->addresses, search->n_foreign, NULL);
+                                  (const char (*)[80])search->addresses, search->n_foreign, NULL);
 }
 
 static void ask_work_cb(uv_work_t *work, int status)

@@ -34,7 +34,7 @@
 #define HOPS_MAX          5u    /* Redirects of a token service. */
 #define LIFE_S            60    /* Default lifetime of a token. */
 #define LIFE_MAX_S        (24 * 3600)
-#define BASIC_MS          (UINT64_C(600) * 1000) /* Then read the file again, which may have changed. */
+#define BASIC_MS (UINT64_C(600) * 1000) /* Then read the file again, which may have changed. */
 
 enum step { STEP_IDLE, STEP_NOTED, STEP_SOURCE, STEP_SERVICE };
 

@@ -40,8 +40,8 @@ static enum error record(struct catalog_fixture *fixture, const char *name,
     return fixture_apply(fixture, &command);
 }
 
-#define HERE                      "\"cluster\":\"0123456789abcdef0123456789abcdef\","
-#define ELSEWHERE(passed)         RESULT_OF("\"cluster\":\"f\",\"proven\":true,", #passed, "0", "90")
+#define HERE              "\"cluster\":\"0123456789abcdef0123456789abcdef\","
+#define ELSEWHERE(passed) RESULT_OF("\"cluster\":\"f\",\"proven\":true,", #passed, "0", "90")
 #define RESULT(passed, lost, gap) RESULT_OF(HERE "\"proven\":true,", #passed, #lost, #gap)
 #define UNPROVEN                  RESULT_OF(HERE, "true", "0", "90")
 #define RESULT_OF(proof, passed, lost, gap)                                                        \

@@ -304,8 +304,8 @@ static void sign(struct scene *scene, const struct row *row)
 }
 
 #define BAD_ENTRY "LOG_ENTRY_INVALID"
-#define ENDED     "validFor", "{\"start\":\"2001-01-01T00:00:00Z\",\"end\":\"2002-01-01T00:00:00Z\"}"
-#define OPEN      "validFor", "{\"start\":\"2001-01-01T00:00:00Z\"}"
+#define ENDED "validFor", "{\"start\":\"2001-01-01T00:00:00Z\",\"end\":\"2002-01-01T00:00:00Z\"}"
+#define OPEN  "validFor", "{\"start\":\"2001-01-01T00:00:00Z\"}"
 
 static const struct row rows[] = {
     {"Rekor 2"},

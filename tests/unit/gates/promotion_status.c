@@ -15,10 +15,10 @@
 #define WEB "dev/shop/web"
 
 #define CONTEXT(name, reporters) "{\"name\":\"" name "\",\"reporters\":[" reporters "]}"
-#define STATUS(id, contexts)     "{\"id\":\"" id "\",\"type\":\"status\",\"contexts\":[" contexts "]}"
-#define UNIT                     CONTEXT("unit", "\"eve\"")
-#define E2E                      CONTEXT("e2e", "\"eve\"")
-#define LOAD                     CONTEXT("load", "\"eve\"")
+#define STATUS(id, contexts) "{\"id\":\"" id "\",\"type\":\"status\",\"contexts\":[" contexts "]}"
+#define UNIT                 CONTEXT("unit", "\"eve\"")
+#define E2E                  CONTEXT("e2e", "\"eve\"")
+#define LOAD                 CONTEXT("load", "\"eve\"")
 
 static void succeed(struct catalog_fixture *fixture, const struct digest *image, const char *check)
 {

@@ -221,7 +221,7 @@ static void test_transport__a_lost_member_looks_further(void **state)
              number[3] & 255);
     snprintf(listen, sizeof listen, "%.*s%s", (int)(strrchr(place[0], ':') - place[0]), place[0],
              strrchr(world->two.address, ':'));
-    world->one.places = (const char(*)[80])place;
+    world->one.places = (const char (*)[80])place;
     node_listen(&world->one, "127.0.0.1:0");
     transport_connect(world->one.transport, 2, world->two.address);
     RUN_UNTIL(&world->loop, peer_of(&world->one, &world->two).up);

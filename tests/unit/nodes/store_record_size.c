@@ -166,7 +166,7 @@ static void step(struct catalog_fixture *fixture, bool has_limit, unsigned *seed
         new[pairs[i]] = pairs[i + 1] = draw_size(seed);
     }
     for (size_t k = 0; k < N_KEYS; k++) {
-        is_refused |= has_limit && new[k] > RECORD_SIZE_MAX &&new[k] > old[k];
+        is_refused |= has_limit && new[k] > RECORD_SIZE_MAX && new[k] > old[k];
     }
     assert_int_equal(write_records(fixture, pairs, 4), is_refused ? ERROR_TOO_LARGE : OK);
     for (size_t k = 0; k < N_KEYS; k++) {

@@ -200,8 +200,9 @@ static void check_succession(struct world *world, const struct digest *image, co
         }
         if (!took_tag && old->version[0] != '\0' &&
             release_list_find(&world->after, &old->digest) == NULL) {
-            CHECK_THAT(world, new != NULL &&release_version_compare(
-                                         text_of(old->version), text_of(new->version), &order) &&
+            CHECK_THAT(world, new != NULL &&
+                                  release_version_compare(text_of(old->version),
+                                                          text_of(new->version), &order) &&
                                   order <= 0);
         }
     }

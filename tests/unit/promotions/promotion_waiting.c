@@ -631,7 +631,7 @@ static void test_waiting__of_many_that_are_ready_only_the_best_commits(void **st
 }
 
 #define PENDING "\"supersede\":\"supersede-pending\"," MANUAL
-#define FAIL    "\"supersede\":\"fail\",\"override\":{\"users\":[\"alice\",\"bob\"],\"min\":2}," MANUAL
+#define FAIL "\"supersede\":\"fail\",\"override\":{\"users\":[\"alice\",\"bob\"],\"min\":2}," MANUAL
 #define TWO_IDS "forward, ship web:9fc0a1b+stable, ship web:0a1b2c3+stable, "
 
 static void test_waiting__a_request_ends_others_by_any_of_its_images(void **state)

@@ -29,7 +29,7 @@
 #define IMAGES_MAX   2048u
 #define NONE         IMAGES_MAX
 #define HOLDER       "cluster/eu"
-#define TAGS         ",\"tags\":{\"version\":\"semver\",\"channels\":[\"stable\"],\"keepRevisions\":2}"
+#define TAGS ",\"tags\":{\"version\":\"semver\",\"channels\":[\"stable\"],\"keepRevisions\":2}"
 #define CHECK_THAT(world, condition)                                                               \
     do {                                                                                           \
         if (!(condition)) {                                                                        \

@@ -216,7 +216,7 @@ static void archived_cb(struct s3_request *request, enum error error, const stru
 
 #define ENTRY(class, more)                                                                         \
     "<Contents><Key>k</Key><Size>1</Size><StorageClass>" class "</StorageClass>" more "</"         \
-                                                               "Contents>"
+    "Contents>"
 #define LIST(restore)                                                                              \
     "<ListBucketResult>" ENTRY("DEEP_ARCHIVE", "") ENTRY("GLACIER", restore)                       \
         ENTRY("GLACIER_IR", "") "</ListBucketResult>"
