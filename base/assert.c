@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-_Noreturn void assert_failed(const char *kind, const char *text, const char *file, int line)
+[[noreturn]] void assert_failed(const char *kind, const char *text, const char *file, int line)
 {
     char cause[1024];
 
@@ -18,7 +18,7 @@ _Noreturn void assert_failed(const char *kind, const char *text, const char *fil
     abort();
 }
 
-_Noreturn void fail_stop(const char *format, ...)
+[[noreturn]] void fail_stop(const char *format, ...)
 {
     char text[1024], entry[CRASH_TEXT_MAX];
     va_list args;

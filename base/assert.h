@@ -10,7 +10,7 @@
  *   ERGO(a, b)     if a then b
  *   IMPOSSIBLE(s)  a branch that cannot be reached */
 
-_Noreturn void assert_failed(const char *kind, const char *text, const char *file, int line);
+[[noreturn]] void assert_failed(const char *kind, const char *text, const char *file, int line);
 
 #define CAISSON_ASSERT(kind, x, text)                                                              \
     (__builtin_expect(!(x), 0) ? assert_failed(kind, text, __FILE__, __LINE__) : (void)0)
@@ -24,7 +24,7 @@ _Noreturn void assert_failed(const char *kind, const char *text, const char *fil
 /* Stops the process with exit code 70, so that a supervisor restarts it. Use this when the disk
  * fails under the log, the catalog or a snapshot, because a node that continued could lose
  * acknowledged writes. For bugs, use CHECK. */
-_Noreturn void fail_stop(const char *format, ...) __attribute__((format(printf, 1, 2)));
+[[gnu::format(printf, 1, 2)]] [[noreturn]] void fail_stop(const char *format, ...);
 
 #define EXIT_FAIL_STOP 70
 

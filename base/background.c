@@ -23,7 +23,7 @@ struct lane {
     size_t n_placed; /* The threads that have taken their place in queue.running. */
 };
 
-static _Thread_local const struct background_job *own_job; /* The job that this thread runs. */
+static thread_local const struct background_job *own_job; /* The job that this thread runs. */
 
 /* The lock protects all other variables of this file. */
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;

@@ -7,7 +7,6 @@
 #include "base/mailbox.h"
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,8 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 /* Password hashes of other programs, as `htpasswd -B` writes them: "$2y$10$" and 53 characters.
  * Only for checking accounts that were imported; our own are in base/password.h. Any thread. */
 

@@ -3,7 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
@@ -56,7 +55,7 @@ struct bytes bytes_slice(struct bytes a, size_t offset, size_t size);
 /* Returns the first position of byte, or -1 if it does not occur. */
 ptrdiff_t bytes_find(struct bytes a, uint8_t byte);
 /* Returns a NUL-terminated copy, which the caller must free(). An embedded NUL ends the string. */
-char *bytes_to_string(struct bytes a) __attribute__((malloc, returns_nonnull));
+[[gnu::malloc, gnu::returns_nonnull]] char *bytes_to_string(struct bytes a);
 /* Parses decimal digits without a sign. Returns ERROR_INVALID if a is empty or contains other
  * bytes, and ERROR_RANGE if the number exceeds UINT64_MAX. */
 enum error bytes_to_uint(struct bytes a, uint64_t *out) MUST_USE;
@@ -72,8 +71,8 @@ void buffer_reserve(struct buffer *buffer, size_t n);
 void buffer_append(struct buffer *buffer, struct bytes bytes);
 void buffer_append_string(struct buffer *buffer, const char *text);
 void buffer_append_byte(struct buffer *buffer, uint8_t byte);
-void buffer_print(struct buffer *buffer, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void buffer_print(struct buffer *buffer, const char *format, ...);
 /* Shortens the content to size bytes, or extends it over bytes that the caller has written into
  * space from buffer_reserve(). */
 void buffer_set_size(struct buffer *buffer, size_t size);

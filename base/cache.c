@@ -8,7 +8,6 @@
 
 #include <pthread.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
@@ -21,7 +20,7 @@ struct value {
     atomic_size_t n_references;
     size_t size;
     void (*release)(void *value);
-    _Alignas(max_align_t) uint8_t data[];
+    alignas(max_align_t) uint8_t data[];
 };
 
 struct entry {

@@ -27,7 +27,7 @@ static struct {
     {.number = SIGTRAP, .cause = "fatal signal SIGTRAP"},
 };
 
-static _Thread_local volatile struct {
+static thread_local volatile struct {
     uint64_t index; /* 0 between entries. */
     const char *command;
     bool has_reported;

@@ -1,7 +1,6 @@
 #ifndef BASE_CRASH_H
 #define BASE_CRASH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The last words of a process that a bug ends. Every node applies the same log entries, so a bug in

@@ -39,8 +39,8 @@ static uint32_t extend_bitwise(uint32_t crc, struct bytes bytes)
 #define PAST_LANES  0x9e4addf8, 0x740eef02
 #define PAST_VECTOR 0x493c7d27, 0xf20c0dfe
 
-__attribute__((target("pclmul"))) static inline __m128i moved(__m128i vector, __m128i past,
-                                                              __m128i next)
+[[gnu::target("pclmul")]]
+static inline __m128i moved(__m128i vector, __m128i past, __m128i next)
 {
     return _mm_xor_si128(_mm_xor_si128(_mm_clmulepi64_si128(vector, past, 0x00),
                                        _mm_clmulepi64_si128(vector, past, 0x11)),
@@ -53,8 +53,8 @@ static inline __m128i vector_at(const uint8_t *at)
 }
 
 /* size: a multiple of LANES_SIZE, not 0. */
-__attribute__((target("sse4.2,pclmul"))) static uint64_t
-extend_lanes(uint32_t crc, const uint8_t *at, size_t size)
+[[gnu::target("sse4.2,pclmul")]]
+static uint64_t extend_lanes(uint32_t crc, const uint8_t *at, size_t size)
 {
     const __m128i past_lanes = _mm_set_epi64x(PAST_LANES);
     const __m128i past_vector = _mm_set_epi64x(PAST_VECTOR);
@@ -74,7 +74,7 @@ extend_lanes(uint32_t crc, const uint8_t *at, size_t size)
 }
 
 /* The same with vectors of 512 bits, at twice the speed. */
-#define WIDE      __attribute__((target("avx512f,vpclmulqdq")))
+#define WIDE      [[gnu::target("avx512f,vpclmulqdq")]]
 #define WIDE_SIZE 256u
 #define WIDE_MIN  4096u /* Less is not worth waking the wide units. */
 #define PAST_WIDE 0xb9e02b86, 0xdcb17aa4
@@ -106,7 +106,8 @@ WIDE static void fold_wide(uint32_t crc, const uint8_t *at, size_t size, uint8_t
     _mm512_storeu_si512(out, d);
 }
 
-__attribute__((target("sse4.2"))) static uint32_t extend_sse42(uint32_t crc, struct bytes bytes)
+[[gnu::target("sse4.2")]]
+static uint32_t extend_sse42(uint32_t crc, struct bytes bytes)
 {
     const uint8_t *at = bytes.data;
     size_t left = bytes.size;

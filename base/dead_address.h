@@ -1,8 +1,6 @@
 #ifndef BASE_DEAD_ADDRESS_H
 #define BASE_DEAD_ADDRESS_H
 
-#include <stdbool.h>
-
 /* The rule for addresses that drop all packets, as that of a machine that is off does. It holds for
  * all outgoing connections except those between members, which have one address at a time
  * (base/resolver.h):

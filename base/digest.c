@@ -8,7 +8,6 @@
 #include "base/error.h"
 #include "base/hex.h"
 
-#include <assert.h>
 #include <openssl/sha.h>
 
 static const struct {

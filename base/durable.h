@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Files that survive a power cut, synchronously (start-up, small files, threads that may block).

@@ -1,6 +1,8 @@
 #ifndef BASE_ERROR_H
 #define BASE_ERROR_H
 
+#include <stddef.h>
+
 /* The error type of the whole program. A function that can fail because of a client or the
  * environment returns an enum error, where OK is 0. If an explanation helps, the function also
  * fills the struct reason that its last parameter points to, which may be NULL. Callers keep the
@@ -54,7 +56,8 @@ struct reason {
 };
 
 #define MUST_USE __attribute__((warn_unused_result))
-/* For a large variable on a hot path, which the hardened build would otherwise fill with zeros. */
+/* For a large variable on a hot path, which the hardened build would otherwise fill with zeros.
+ * In the standard syntax, gcc and clang have different names for this attribute. */
 #define UNCLEARED __attribute__((uninitialized))
 
 /* Returns the name for logs and wire formats, such as "ERROR_IO". */
@@ -63,19 +66,19 @@ const char *error_name(enum error error);
 const char *error_text(enum error error);
 
 /* Fill why (may be NULL) and return error: `return fail(why, ERROR_INVALID, "n is %d", n);`. */
-enum error fail(struct reason *why, enum error error, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]]
+enum error fail(struct reason *why, enum error error, const char *format, ...);
 /* Like fail(), but for a failed system call. Appends strerror(errnum) and maps errnum to an
  * error. errnum may be negative (libuv) or positive (libc), but must not be 0. */
-enum error fail_errno(struct reason *why, int errnum, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]]
+enum error fail_errno(struct reason *why, int errnum, const char *format, ...);
 #ifdef __clang_analyzer__
 /* The analyzer sees one file at a time: tell it that fail() returns its argument, and that
  * fail_errno() never returns OK. */
 static inline enum error not_ok(enum error error)
 {
     if (error == OK) {
-        __builtin_unreachable();
+        unreachable();
     }
     return error;
 }
@@ -83,7 +86,7 @@ static inline enum error not_ok(enum error error)
 #define fail_errno(why, errnum, ...) not_ok(fail_errno(why, errnum, __VA_ARGS__))
 #endif
 /* Put "prefix: " before the text. */
-void reason_prefix(struct reason *why, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void reason_prefix(struct reason *why, const char *format, ...);
 
 #endif

@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* JSON that is read where it stands, without any allocation. A tree (base/json.h) takes up to 80

@@ -1,7 +1,6 @@
 #ifndef BASE_LIST_H
 #define BASE_LIST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Intrusive doubly linked list; the head is a link of its own. An unlinked item points to itself,

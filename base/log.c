@@ -18,7 +18,7 @@
 static atomic_int log_least = LOG_LEVEL_INFO;
 static char log_node[64];
 static bool log_text;
-static _Thread_local struct log_origin current;
+static thread_local struct log_origin current;
 
 const struct log_origin log_origin_none = {.id = ""};
 

@@ -4,8 +4,6 @@
 #include "base/bytes.h"
 #include "base/turn_cause.h"
 
-#include <stdbool.h>
-
 /* Structured log: one JSON object a line on stderr (base/log_writer.h), from any thread.
  * {"ts":"2026-11-23T18:00:00.123Z","level":"info","node":"node-1","request":"0af3...","msg":"..."};
  * control bytes and invalid UTF-8 are escaped, a message is cut at 2 KiB. Never log a password,
@@ -23,7 +21,8 @@ void log_set_text(bool is_text);
 bool log_is_text(void);
 /* True when a line of this level would be written. */
 int log_enabled(enum log_level level);
-void log_line(enum log_level level, const char *format, ...) __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void log_line(enum log_level level, const char *format, ...);
 
 /* The client request that this thread is working for: the field "request" of its log lines, and the
  * X-Request-Id of its requests to other nodes. Empty: none. Work that continues later or on another

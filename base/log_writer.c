@@ -13,7 +13,6 @@
 #include <poll.h>
 #include <pthread.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -41,7 +40,7 @@ static struct {
     bool is_stalled, is_stopping;
 } writer;
 
-static _Thread_local bool is_writer;
+static thread_local bool is_writer;
 
 static void write_line(struct bytes line)
 {

@@ -6,11 +6,11 @@
 /* Allocation that does not fail: callers limit every size, so running out of memory means a bug or
  * a dying machine. Either way the process stops, and the other nodes take over. */
 
-void *memory_alloc(size_t size) __attribute__((malloc, returns_nonnull));
-void *memory_zero(size_t size) __attribute__((malloc, returns_nonnull));
-void *memory_resize(void *old, size_t size) __attribute__((returns_nonnull));
-void *memory_copy(const void *data, size_t size) __attribute__((malloc, returns_nonnull));
-char *memory_string(const char *text) __attribute__((malloc, returns_nonnull));
+[[gnu::malloc, gnu::returns_nonnull]] void *memory_alloc(size_t size);
+[[gnu::malloc, gnu::returns_nonnull]] void *memory_zero(size_t size);
+[[gnu::returns_nonnull]] void *memory_resize(void *old, size_t size);
+[[gnu::malloc, gnu::returns_nonnull]] void *memory_copy(const void *data, size_t size);
+[[gnu::malloc, gnu::returns_nonnull]] char *memory_string(const char *text);
 /* Overwrite with zeros in a way the compiler keeps, for keys and passwords. */
 void memory_wipe(void *data, size_t size);
 

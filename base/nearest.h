@@ -1,8 +1,6 @@
 #ifndef BASE_NEAREST_H
 #define BASE_NEAREST_H
 
-#include <stdbool.h>
-
 /* Is the name in the list, which ends with NULL? NULL: an empty list. */
 bool name_is_listed(const char *name, const char *const *names);
 /* The known name that an unknown one probably meant: listen for "lissten", ttl_ms for "ttl"; NULL:

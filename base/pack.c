@@ -104,7 +104,7 @@ struct value_head {
 
 /* Every read of the catalog decodes many values. Inlined, a head stays in registers, and each
  * caller keeps only the branches for the kind that it wants. */
-#define HEAD_INLINE static inline __attribute__((always_inline))
+#define HEAD_INLINE [[gnu::always_inline]] static inline
 
 void unpack_start(struct unpacker *in, struct bytes bytes)
 {

@@ -4,7 +4,6 @@
 #include "base/error.h"
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/socket.h>
 

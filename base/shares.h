@@ -2,7 +2,6 @@
 #define BASE_SHARES_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

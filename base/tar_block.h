@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The fields of one header block of a tar archive (POSIX, "ustar Interchange Format"). Each block

@@ -43,7 +43,7 @@ struct watch {
 
 static pthread_mutex_t watches_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct list watches = {&watches, &watches};
-static _Thread_local struct watch *own_watch;
+static thread_local struct watch *own_watch;
 
 /* --- the beginning of a turn, and its causes -------------------------------------------------- */
 

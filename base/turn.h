@@ -1,7 +1,6 @@
 #ifndef BASE_TURN_H
 #define BASE_TURN_H
 
-#include <stdbool.h>
 #include <uv.h>
 
 /* Measures the turns of event loops. A turn is the time from the return of one poll to the next

@@ -2,8 +2,8 @@
 
 #include <stddef.h>
 
-static _Thread_local struct turn_cause own_cause;
-static _Thread_local void (*own_listener)(struct turn_cause before, struct turn_cause cause);
+static thread_local struct turn_cause own_cause;
+static thread_local void (*own_listener)(struct turn_cause before, struct turn_cause cause);
 
 void turn_set_listener(void (*listener)(struct turn_cause before, struct turn_cause cause))
 {

@@ -3,7 +3,6 @@
 
 #include "base/turn_cause.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The bookkeeping for the turns of one event loop (base/turn.h). It begins as all zeros and is not

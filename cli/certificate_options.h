@@ -3,8 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* The options with which `cluster init`, `cluster join` and `backup restore` turn on TLS for the
  * installed node. */
 

@@ -6,7 +6,6 @@
 #include "cli/client.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* How a command changes something. Its action has `changes` set.
  *

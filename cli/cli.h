@@ -1,7 +1,6 @@
 #ifndef CLI_CLI_H
 #define CLI_CLI_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -51,8 +51,8 @@ char *cli_client_password(const struct cli_client *client);
  * block. A path that does not fit is also too long for a request. */
 #define CLI_URL_MAX   8192
 #define CLI_PATH(...) cli_path((char[CLI_URL_MAX]){""}, __VA_ARGS__)
-const char *cli_path(char path[CLI_URL_MAX], const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+const char *cli_path(char path[CLI_URL_MAX], const char *format, ...);
 
 struct cli_call {
     const char *method;          /* Such as "GET". */

@@ -2,7 +2,6 @@
 #define CLI_DIFFERENCE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 /* Differences as people read them, for dry runs, questions, `update` and `apply`:

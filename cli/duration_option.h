@@ -1,8 +1,6 @@
 #ifndef CLI_DURATION_OPTION_H
 #define CLI_DURATION_OPTION_H
 
-#include <stdbool.h>
-
 /* What the command line accepts for durations, beyond the forms of base/text/duration.h. Those
  * forms cannot grow without a feature level, because pipelines and some settings store their text.
  * `name` is the name of an option, such as "--wait". */

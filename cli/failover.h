@@ -1,7 +1,6 @@
 #ifndef CLI_FAILOVER_H
 #define CLI_FAILOVER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Chooses the node that gets the requests of a command which uses the key of `caisson login`.

@@ -4,7 +4,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Lists of settings that the server filters by the caller's permissions. If that takes too long,
  * it leaves entries out, and answers with "is_complete": false. */

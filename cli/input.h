@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Input of commands: files and standard input. Each function prints a message when it fails. */
 

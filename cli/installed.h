@@ -7,7 +7,6 @@
 #include "store/catalog/machine/peek.h"
 
 #include <limits.h>
-#include <stdbool.h>
 
 /* The node that a package installed on this machine, for commands that root runs to change the node
  * as a whole. They look at it here, plan its configuration (cli/installed_config.h), and then make

@@ -5,8 +5,6 @@
 #include "node/core/config.h"
 #include "node/core/own_address.h"
 
-#include <stdbool.h>
-
 /* Changes the configuration file of the installed node (cli/installed.h). */
 
 struct cluster_files;

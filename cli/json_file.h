@@ -2,7 +2,6 @@
 #define CLI_JSON_FILE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Small JSON files of the user who runs the command: settings of clients, and keys. New files are
  * readable by their owner only. */

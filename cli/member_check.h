@@ -2,7 +2,6 @@
 #define CLI_MEMBER_CHECK_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Asks a node whether it can be used with a login, without sending the login
  * (node/cluster/member_proof.h). Blocking, for a few seconds at most; prints nothing. */

@@ -2,7 +2,6 @@
 #define CLI_MEMBER_LABELS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* The labels of the members in the answer of GET /api/v1/cluster. */
 

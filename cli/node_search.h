@@ -4,7 +4,6 @@
 #include "cli/member_check.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Finds a usable node among the addresses of a list of URLs. This blocks for seconds.
  *

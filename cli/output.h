@@ -5,7 +5,6 @@
 #include "cli/cli.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* The form of a command's results: -o table, wide, json or yaml, and -q. */
 

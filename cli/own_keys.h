@@ -3,7 +3,6 @@
 
 #include <jansson.h>
 #include <limits.h>
-#include <stdbool.h>
 
 /* The keys that `caisson login` stored for this user, for docker-credential-caisson and our own
  * commands. They are in memory if the system offers that ($XDG_RUNTIME_DIR), and end with the

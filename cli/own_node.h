@@ -4,8 +4,6 @@
 /* How a command reaches the node on its own machine, whose certificate names the host that other
  * machines use. The functions are for the main thread, while it prepares a client. */
 
-#include <stdbool.h>
-
 #define OWN_NODE_HOST_MAX 272
 
 struct buffer;

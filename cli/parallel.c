@@ -27,7 +27,7 @@ struct parallel {
     struct reason why;
 };
 
-static _Thread_local struct worker *self;
+static thread_local struct worker *self;
 
 static void thread_run(void *data)
 {

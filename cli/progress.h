@@ -1,7 +1,6 @@
 #ifndef CLI_PROGRESS_H
 #define CLI_PROGRESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 
@@ -57,8 +56,8 @@ void progress_item_seek(struct progress_item *item, uint64_t at);
 /* --- waiting ---------------------------------------------------------------------------------- */
 
 /* Show the time since began_ms (monotonic), and what is waited for. Call it at every poll. */
-void progress_wait(uint64_t began_ms, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void progress_wait(uint64_t began_ms, const char *format, ...);
 /* Erases the line. */
 void progress_wait_end(void);
 

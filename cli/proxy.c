@@ -5,7 +5,6 @@
 #include "node/core/peers/environment_proxy.h"
 #include "node/core/peers/outbound_proxy.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -12,8 +12,8 @@
 
 /* Messages and exit codes of commands. */
 
-__attribute__((format(printf, 3, 0))) static void print_line(FILE *out, const char *start,
-                                                             const char *format, va_list args)
+[[gnu::format(printf, 3, 0)]]
+static void print_line(FILE *out, const char *start, const char *format, va_list args)
 {
     va_list again;
     char *text;
@@ -39,7 +39,8 @@ void cli_line(const char *format, ...)
     va_end(args);
 }
 
-__attribute__((format(printf, 1, 0))) static void print_failure(const char *format, va_list args)
+[[gnu::format(printf, 1, 0)]]
+static void print_failure(const char *format, va_list args)
 {
     print_line(stderr, "caisson: ", format, args);
 }

@@ -2,7 +2,6 @@
 #define CLI_SEARCH_PATH_H
 
 #include <limits.h>
-#include <stdbool.h>
 
 /* Finds a program by its path, or by its name in PATH, as a shell does. Returns false if there is
  * no such file that this user may execute. */

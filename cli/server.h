@@ -5,7 +5,6 @@
 
 #include <jansson.h>
 #include <limits.h>
-#include <stdbool.h>
 
 /* Which registry a command talks to, and what `caisson login` remembers about it beyond the
  * session, in login.json of own_state_path(). That file holds no secret. */

@@ -3,7 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Lets root look at a node's files, and change them, as the user that runs the node. Root itself

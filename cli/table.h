@@ -2,7 +2,6 @@
 #define CLI_TABLE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Aligned columns on stdout. Other users write names and comments, so
@@ -76,8 +75,8 @@ const char *cli_heading(const char *at_terminal, const char *in_pipe);
  * as many columns (more than two) as the previous one is its next page, and hides the same ones. */
 void cli_table_init(struct cli_table *table, size_t columns, const char *const *headings);
 /* Add the next cell. */
-void cli_table_cell(struct cli_table *table, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void cli_table_cell(struct cli_table *table, const char *format, ...);
 /* Print all full rows, and release the memory. */
 void cli_table_print(struct cli_table *table);
 

@@ -5,7 +5,6 @@
 #include "cli/table.h"
 #include "cli/width.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #define GAP    2

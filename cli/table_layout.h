@@ -1,7 +1,6 @@
 #ifndef CLI_TABLE_LAYOUT_H
 #define CLI_TABLE_LAYOUT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 

@@ -1,7 +1,6 @@
 #ifndef CLI_TERMINAL_H
 #define CLI_TERMINAL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -1,7 +1,6 @@
 #ifndef RAFT_BUSY_H
 #define RAFT_BUSY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A member is busy when the machine's work, such as one large entry, has kept the loop in the same

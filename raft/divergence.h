@@ -1,7 +1,6 @@
 #ifndef RAFT_DIVERGENCE_H
 #define RAFT_DIVERGENCE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Finds members whose state differs: at the same applied index all must have the same one. With its

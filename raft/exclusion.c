@@ -103,8 +103,8 @@ void exclusion_lift(const char *directory, enum exclusion kind)
     (void)unlink(path); /* If it stays or returns, the next start lifts it again. */
 }
 
-_Noreturn void exclusion_stop(const struct consensus *consensus, enum exclusion kind,
-                              const char *format, ...)
+[[noreturn]] void exclusion_stop(const struct consensus *consensus, enum exclusion kind,
+                                 const char *format, ...)
 {
     struct reason finding, advice = {""}, why;
     va_list arguments;
@@ -122,7 +122,7 @@ _Noreturn void exclusion_stop(const struct consensus *consensus, enum exclusion 
     fail_stop("%s. %s", finding.text, advice.text);
 }
 
-_Noreturn void exclusion_stop_contradicted(const struct consensus *consensus)
+[[noreturn]] void exclusion_stop_contradicted(const struct consensus *consensus)
 {
     exclusion_stop(consensus, EXCLUSION_CONTRADICTED, "%s", kinds[EXCLUSION_CONTRADICTED].finding);
 }

@@ -3,8 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* Why a member must not take part in its cluster with the state that it has. The member stores the
  * reason as a file in log/ when it learns it, because a service manager starts it again and again,
  * and the member that told it may be gone by then. A join or a recovery replaces log/, and so ends
@@ -44,9 +42,9 @@ enum error exclusion_store(const char *directory, enum exclusion kind, const cha
 /* Removes a provisional exclusion, if there is one. */
 void exclusion_lift(const char *directory, enum exclusion kind);
 /* Stores the exclusion, and ends the process with the finding and the owner's advice. */
-_Noreturn void exclusion_stop(const struct consensus *consensus, enum exclusion kind,
-                              const char *format, ...) __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]] [[noreturn]] void
+exclusion_stop(const struct consensus *consensus, enum exclusion kind, const char *format, ...);
 /* Calls exclusion_stop() for EXCLUSION_CONTRADICTED. */
-_Noreturn void exclusion_stop_contradicted(const struct consensus *consensus);
+[[noreturn]] void exclusion_stop_contradicted(const struct consensus *consensus);
 
 #endif

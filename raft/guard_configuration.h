@@ -4,7 +4,6 @@
 #include "raft/guard_io.h"
 
 #include <raft.h>
-#include <stdbool.h>
 
 struct guard;
 

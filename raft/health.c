@@ -16,7 +16,7 @@
 #define TICK_COUNTS_MS    500u  /* A longer gap between two ticks counts only as this. */
 #define SNAPSHOT_AGAIN_MS 5000u /* After a snapshot that did not replace the lost files. */
 
-_Static_assert(HEALTH_STALL_MS > DISK_WATCH_MS + GOSSIP_MS, "see HEALTH_STALL_MS");
+static_assert(HEALTH_STALL_MS > DISK_WATCH_MS + GOSSIP_MS, "see HEALTH_STALL_MS");
 
 static const struct {
     const char *name, *text;

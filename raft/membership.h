@@ -4,7 +4,6 @@
 #include "raft/consensus.h"
 
 #include <raft.h>
-#include <stdbool.h>
 
 /* Changes Raft's configuration to the wanted members, on the leader only, one committed change at a
  * time: add as spare, make a learner, make a voter once it has caught up, remove unwanted members.

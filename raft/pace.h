@@ -1,7 +1,6 @@
 #ifndef RAFT_PACE_H
 #define RAFT_PACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -29,9 +29,9 @@
 
 /* A leader's entry fits the log and a frame of every member, and a frame never carries an entry at
  * which the receiver's log would stop the process. */
-_Static_assert(ENVELOPE_SIZE_MAX + ENVELOPE_SIZE_AIM <= FRAME_ENTRY_MAX / 2, "an entry fits");
-_Static_assert(FRAME_ENTRY_MAX <= STORAGE_ENTRY_MAX, "the log takes it"); /* NOLINT: equal today */
-_Static_assert(FRAME_ENTRY_MAX + 4096 <= FRAME_SIZE_MAX, "a frame carries one entry");
+static_assert(ENVELOPE_SIZE_MAX + ENVELOPE_SIZE_AIM <= FRAME_ENTRY_MAX / 2, "an entry fits");
+static_assert(FRAME_ENTRY_MAX <= STORAGE_ENTRY_MAX, "the log takes it"); /* NOLINT: equal today */
+static_assert(FRAME_ENTRY_MAX + 4096 <= FRAME_SIZE_MAX, "a frame carries one entry");
 
 /* An entry on its way through libraft. */
 struct batch {

@@ -1,7 +1,6 @@
 #ifndef RAFT_REPLAY_H
 #define RAFT_REPLAY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* libraft applies all committed entries in one go. For a member that was restarted, these are all

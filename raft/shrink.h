@@ -1,7 +1,6 @@
 #ifndef RAFT_SHRINK_H
 #define RAFT_SHRINK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* libraft keeps its log in memory: up to 48 MiB after a burst of large entries. Once no command has

@@ -4,7 +4,6 @@
 #include "base/error.h"
 #include "raft/consensus.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Reads the surviving state of a log after the cluster has lost its majority, and begins a new log

@@ -5,7 +5,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Strict reading of the JSON that Caisson defines: pipelines, settings and bodies of requests.

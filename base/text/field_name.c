@@ -2,7 +2,7 @@
 
 #include <stddef.h>
 
-static _Thread_local field_spelling current;
+static thread_local field_spelling current;
 
 field_spelling field_spelling_use(field_spelling spelling)
 {

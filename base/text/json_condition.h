@@ -4,7 +4,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* A condition on one value of a JSON document: {"pointer": "/summary/coverage", "op": ">=",
  * "value": 80}. Pointers are those of RFC 6901; "" is the whole document. Numbers are compared as

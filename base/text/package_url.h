@@ -1,8 +1,6 @@
 #ifndef BASE_TEXT_PACKAGE_URL_H
 #define BASE_TEXT_PACKAGE_URL_H
 
-#include <stdbool.h>
-
 #define PACKAGE_URL_MAX 200
 
 /* A package URL, decoded: "pkg:deb/debian/zlib1g@1%3A1.2.13?arch=amd64". */

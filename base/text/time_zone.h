@@ -3,7 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Local time by a POSIX TZ rule, "CET-1CEST,M3.5.0,M10.5.0/3". Pure: every node gets the same

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
-_Static_assert(USER_VALUE_TEXT_MAX >= DURATION_TEXT_MAX, "a rewritten duration must fit");
+static_assert(USER_VALUE_TEXT_MAX >= DURATION_TEXT_MAX, "a rewritten duration must fit");
 
 enum error user_bool_parse(struct bytes text, bool *value, struct reason *why)
 {

@@ -5,7 +5,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The further spellings that options and files accept: "1y", "10Gi", "yes" and "no", and one text

@@ -3,8 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 /* TLS: contexts (keys and trust), sessions on memory buffers, and the cluster's own CA.
  *
  * Peers: TLS 1.3 only, mutual, the cluster's CA alone; a node's certificate names it in a SAN URI,

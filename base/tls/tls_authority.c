@@ -429,7 +429,7 @@ done:
 enum error tls_check_identity(struct bytes certificate, struct bytes key, struct bytes ca,
                               struct reason *why)
 {
-    static _Thread_local uint8_t passed[SHA256_SIZE];
+    static thread_local uint8_t passed[SHA256_SIZE];
     const size_t sizes[] = {certificate.size, key.size};
     const struct bytes parts[] = {bytes_of(sizes, sizeof sizes), certificate, key, ca};
     uint8_t hash[SHA256_SIZE];

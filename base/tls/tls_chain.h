@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Client certificates and the authorities that sign them. All are PEM texts. */

@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Keys, signatures and certificate requests for ACME (node/cluster/acme/). Keys are P-256, as PEM

@@ -1,8 +1,6 @@
 #ifndef CLI_BACKUP_BUCKET_CHECK_H
 #define CLI_BACKUP_BUCKET_CHECK_H
 
-#include <stdbool.h>
-
 /* A cluster believes that a cold layer is in its bucket until somebody reads it. So whatever
  * restores lost content first has the bucket verified, which records the losses. */
 

@@ -4,7 +4,6 @@
 #include "base/error.h"
 #include "cli/backup/restore_point.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "cli/backup/backup_store.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,8 +1,6 @@
 #ifndef CLI_BACKUP_DISK_CHECK_H
 #define CLI_BACKUP_DISK_CHECK_H
 
-#include <stdbool.h>
-
 /* A cluster believes that a node has a file until somebody reads it. So whatever restores lost
  * content first has each node look for its files (node/api/backup/file_search.h). */
 

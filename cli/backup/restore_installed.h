@@ -5,7 +5,6 @@
 #include "cli/installed.h"
 #include "cli/installed_config.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Restores a backup in place of the installed node (cli/installed.h). Blocking. */

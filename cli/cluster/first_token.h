@@ -4,8 +4,6 @@
 #include "base/error.h"
 #include "node/cluster/join_token.h"
 
-#include <stdbool.h>
-
 /* The join token that `caisson cluster init` has printed for the installed node. The cluster has
  * only its hash, so it is kept for a repeated command, which must not change anything. The file is
  * beside the node's key, which gives more access than the token. */

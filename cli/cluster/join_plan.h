@@ -8,8 +8,6 @@
 #include "node/cluster/files.h"
 #include "node/cluster/join.h"
 
-#include <stdbool.h>
-
 /* What `caisson cluster join` finds out before it changes anything. Call the functions in their
  * order, and then resident_decide(). They block. */
 

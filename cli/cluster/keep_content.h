@@ -3,8 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* `caisson cluster join --keep-content`: a node of a cluster that was taken over joins the new one
  * with its blobs. */
 

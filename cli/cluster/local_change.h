@@ -2,7 +2,6 @@
 #define CLI_CLUSTER_LOCAL_CHANGE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Output of the commands that change a node's files or the leader, and so describe the result of a
  * dry run themselves. */

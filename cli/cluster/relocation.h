@@ -3,7 +3,6 @@
 
 #include "node/core/config.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* `caisson cluster init` and `caisson node move` for the installed node (cli/installed.h). Both

@@ -4,8 +4,6 @@
 #include "base/error.h"
 #include "node/cluster/data_state.h"
 
-#include <stdbool.h>
-
 /* What `caisson cluster join` does about the node that the data directory already has. Pure. */
 
 struct resident {

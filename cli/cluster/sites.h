@@ -5,7 +5,6 @@
 #include "cli/table.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* The sites in the answers of GET /api/v1/sites and GET /api/v1/cluster. */
 

@@ -6,7 +6,6 @@
 #include "cli/config/setting.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Parts for the `prepare` step of a setting (cli/config/setting.h): options that set members of the
  * request's body, and warnings of what the change would cost. */
@@ -67,11 +66,11 @@ bool edit_unsets(const char *option);
  * CLI_USAGE after a message. */
 int edit_by_pattern(struct setting_call *call) MUST_USE;
 /* Replace the sentence for a success. */
-void edit_done(struct setting_call *call, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void edit_done(struct setting_call *call, const char *format, ...);
 /* Add a warning, and have the question asked. */
-void edit_warn(struct setting_call *call, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void edit_warn(struct setting_call *call, const char *format, ...);
 
 /* Compare two durations. NULL and any text that is not a duration count as forever. */
 bool edit_is_shorter(const char *after, const char *before);

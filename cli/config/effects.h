@@ -2,7 +2,6 @@
 #define CLI_CONFIG_EFFECTS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* What the changes of a plan do beyond the settings. settings and plan: the body and the answer of
  * POST /api/v1/config. Sentences are appended to the list. */

@@ -4,7 +4,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Writes the settings of /api/v1/config into a folder, which is made if it is missing: a file for
  * each kind and each pipeline. Functions return CLI_OK, or the exit code after a message. */

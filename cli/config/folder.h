@@ -3,7 +3,6 @@
 
 #include <jansson.h>
 #include <limits.h>
-#include <stdbool.h>
 
 /* Finds the files of settings in a folder and all folders below it: *.yaml, *.yml and *.json, in
  * small or capital letters. Links are followed, and a file with several names counts once. Because

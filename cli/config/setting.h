@@ -6,7 +6,6 @@
 #include "cli/cli.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* `show`, `create`, `update` and `delete` for every noun whose objects are named settings. A noun
  * describes itself, and its rows lead to the steps here:

@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Sigstore's trusted_root.json beside a pipeline's file. It has one document, or several in a row,
  * as `gh attestation trusted-root` prints them; these are joined into one. */

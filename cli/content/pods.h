@@ -5,7 +5,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 /* Finds the images of pods in the JSON of Kubernetes: Lists, PodLists and Pods, one after the

@@ -2,7 +2,6 @@
 #define CLI_DOCTOR_ASK_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 struct cli_client;
 struct cli_reply;

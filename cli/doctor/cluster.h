@@ -4,7 +4,6 @@
 #include "cli/doctor/findings.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Derives findings from a cluster's answers. Pure. */

@@ -2,7 +2,6 @@
 #define CLI_DOCTOR_FINDINGS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 /* The results of `caisson doctor`: subject, result and remedy of each check. */
@@ -31,11 +30,12 @@ struct findings {
     struct doctor_finding list[FINDINGS_MAX];
 };
 
+[[gnu::format(printf, 4, 5)]]
 void findings_add(struct findings *findings, enum finding_level level, const char *about,
-                  const char *format, ...) __attribute__((format(printf, 4, 5)));
+                  const char *format, ...);
 /* Set the remedy of the latest finding. */
-void findings_fix(struct findings *findings, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void findings_fix(struct findings *findings, const char *format, ...);
 /* Mark the latest finding as one that reports a check which did not run. */
 void findings_mark_skipped(struct findings *findings);
 /* Mark the latest finding as skipped because the caller lacks a login or a permission. Its level

@@ -268,7 +268,7 @@ static int compare_times(const void *a, const void *b)
 
 /* In a child: write the time of each sync to the pipe. Uses a file without a name, which cannot be
  * left behind. */
-static _Noreturn void time_syncs(const char *folder, int results)
+[[noreturn]] static void time_syncs(const char *folder, int results)
 {
     char page[4096] = "";
     int file;

@@ -3,8 +3,6 @@
 
 #include "cli/doctor/findings.h"
 
-#include <stdbool.h>
-
 /* Is this machine fit for a node? For use before it joins, and afterwards. Changes nothing, and
  * connects only to the members that the configuration names for joining. */
 

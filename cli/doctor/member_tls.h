@@ -2,7 +2,6 @@
 #define CLI_DOCTOR_MEMBER_TLS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #define MEMBER_TLS_FIX "Give that node the same certificate as the others."
 

@@ -5,7 +5,6 @@
 #include "cli/drill/search.h"
 
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 

@@ -1,7 +1,6 @@
 #ifndef CLI_DRILL_CHECK_H
 #define CLI_DRILL_CHECK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Checks that each tag behaved like a single register despite the faults. Pure: a history in, a

@@ -53,7 +53,7 @@ static enum error open_root(const char *path, int *root, struct reason *why)
 }
 
 /* In the child. The read ends when the drill closes its end of the pipe, or dies. */
-static _Noreturn void guard(int root, const int ends[2])
+[[noreturn]] static void guard(int root, const int ends[2])
 {
     char byte;
 

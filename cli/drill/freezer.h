@@ -3,7 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* A file system that a drill makes in order to freeze it: ext4 in a file, on a loop device. It is

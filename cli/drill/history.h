@@ -1,7 +1,6 @@
 #ifndef CLI_DRILL_HISTORY_H
 #define CLI_DRILL_HISTORY_H
 
-#include <stdbool.h>
 #include <uv.h>
 
 /* The operations of a drill's canary clients, one record each, written by all their threads. A

@@ -4,7 +4,6 @@
 #include "base/error.h"
 #include "cli/drill/freezer.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* A throw-away cluster: nodes of this same program in a directory of their own, with the layout of

@@ -4,7 +4,6 @@
 #include "base/memory.h"
 #include "cli/drill/history.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 
 static bool is_write(const struct drill_operation *operation)

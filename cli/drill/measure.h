@@ -1,7 +1,6 @@
 #ifndef CLI_DRILL_MEASURE_H
 #define CLI_DRILL_MEASURE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Figures of a checked history, whose operations are sorted by their starts. */

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-_Static_assert(DRILL_NODES_MAX < 32, "a set of nodes has 32 bits");
+static_assert(DRILL_NODES_MAX < 32, "a set of nodes has 32 bits");
 
 static enum error read_site(struct drill_setup *setup, const json_t *view, const char *scheme,
                             bool is_standby, struct reason *why)

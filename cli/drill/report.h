@@ -4,7 +4,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The report of a drill: one JSON document that the cluster keeps. The text and the HTML page are

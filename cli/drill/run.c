@@ -46,8 +46,8 @@ struct run {
     uint64_t repair_from_us; /* When the last repair began. */
 };
 
-static void tell(const struct run *run, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+static void tell(const struct run *run, const char *format, ...);
 static void tell(const struct run *run, const char *format, ...)
 {
     char text[512];

@@ -10,7 +10,6 @@
 #include "base/memory.h"
 #include "cli/drill/history.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 
 struct event {

@@ -5,7 +5,6 @@
 #include "base/digest.h"
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The two measurements of the kind standby: how long an image takes to become whole at the standby

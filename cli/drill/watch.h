@@ -1,8 +1,6 @@
 #ifndef CLI_DRILL_WATCH_H
 #define CLI_DRILL_WATCH_H
 
-#include <stdbool.h>
-
 /* Tracks the leader, and the nodes that answer, while a drill runs. */
 
 struct drill_setup;

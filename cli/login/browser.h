@@ -1,8 +1,6 @@
 #ifndef CLI_LOGIN_BROWSER_H
 #define CLI_LOGIN_BROWSER_H
 
-#include <stdbool.h>
-
 /* The user's browser: from the variable BROWSER, or else the desktop's default.
  *
  * BROWSER is a list of commands separated by ':', in order of preference: "firefox:w3m -o x=1 %s".

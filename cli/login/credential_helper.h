@@ -1,8 +1,6 @@
 #ifndef CLI_LOGIN_CREDENTIAL_HELPER_H
 #define CLI_LOGIN_CREDENTIAL_HELPER_H
 
-#include <stdbool.h>
-
 /* docker-credential-caisson is this program under another name. Docker, podman, skopeo, helm, oras
  * and crane run it with one word and exchange JSON with it, as
  * github.com/docker/docker-credential-helpers describes:

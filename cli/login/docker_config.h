@@ -1,8 +1,6 @@
 #ifndef CLI_LOGIN_DOCKER_CONFIG_H
 #define CLI_LOGIN_DOCKER_CONFIG_H
 
-#include <stdbool.h>
-
 /* The files in which docker, podman and related clients store logins: docker's config.json (in
  * $DOCKER_CONFIG or ~/.docker), which all of them read, and podman's auth.json
  * ($REGISTRY_AUTH_FILE, or below $XDG_RUNTIME_DIR or ~/.config), which podman and its relatives

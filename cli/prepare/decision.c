@@ -24,8 +24,9 @@ static bool differ(const char *a, const char *b)
 }
 
 /* Always true: the rule has decided. */
-__attribute__((format(printf, 3, 4))) static bool
-decide(struct prepare_decision *out, enum prepare_action action, const char *format, ...)
+[[gnu::format(printf, 3, 4)]]
+static bool decide(struct prepare_decision *out, enum prepare_action action, const char *format,
+                   ...)
 {
     va_list arguments;
 

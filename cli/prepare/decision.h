@@ -4,7 +4,6 @@
 #include "node/cluster/data_state.h"
 #include "node/cluster/discovery.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* What `caisson cluster prepare` does next, from what it sees (docs/decisions/0068-kubernetes.md).

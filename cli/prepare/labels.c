@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-_Static_assert(MACHINE_LABEL_MAX == ZONE_NAME_MAX, "every label fits into the name of a zone");
+static_assert(MACHINE_LABEL_MAX == ZONE_NAME_MAX, "every label fits into the name of a zone");
 
 static enum error learn_vote(const char *voters, struct config *config, struct reason *why)
 {

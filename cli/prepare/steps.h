@@ -3,8 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* The four ways in which `caisson cluster prepare` gets a node into the data directory. Each can be
  * repeated after a crash, and logs its result. Blocking. The first three make a new cluster, and
  * leave the volume's note (cli/prepare/volume.h). */

@@ -1,8 +1,6 @@
 #ifndef CLI_PROGRAM_GRAMMAR_H
 #define CLI_PROGRAM_GRAMMAR_H
 
-#include <stdbool.h>
-
 /* The nouns and the commands of one word, and how words lead to a command. `commands` is always
  * the result of cli_commands_join(). */
 

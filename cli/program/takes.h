@@ -1,7 +1,6 @@
 #ifndef CLI_PROGRAM_TAKES_H
 #define CLI_PROGRAM_TAKES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

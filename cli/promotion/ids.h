@@ -5,7 +5,6 @@
 #include "promotion/record/promotion.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* The ids of promotions and holds, as tables print them and as arguments. An id has 10 digits of
  * time and 16 random ones. Any prefix will do that fits only one of those that the caller may see.

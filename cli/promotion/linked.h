@@ -4,7 +4,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Linked promotions (promotion/plans/linked.h) in the commands that request and decide promotions.
  */

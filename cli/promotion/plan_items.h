@@ -2,7 +2,6 @@
 #define CLI_PROMOTION_PLAN_ITEMS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* What a promotion does to the images and tags of its stage. */
 

@@ -91,7 +91,8 @@ static void run_release(struct run *run)
 
 /* --- what a report covers --------------------------------------------------------------------- */
 
-typedef void (*line_printer)(const char *format, ...) __attribute__((format(printf, 1, 2)));
+[[gnu::format(printf, 1, 2)]]
+typedef void (*line_printer)(const char *format, ...);
 
 static long long number(const json_t *object, const char *key)
 {

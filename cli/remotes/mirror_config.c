@@ -27,8 +27,8 @@ struct mirror {
     int64_t port;     /* The port that serves docker.io at its root; 0: none. */
 };
 
-__attribute__((format(printf, 2, 3))) static void add_line(const struct mirror *mirror,
-                                                           const char *format, ...)
+[[gnu::format(printf, 2, 3)]]
+static void add_line(const struct mirror *mirror, const char *format, ...)
 {
     va_list arguments;
 

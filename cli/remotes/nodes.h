@@ -2,7 +2,6 @@
 #define CLI_REMOTES_NODES_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* The results of a test of an upstream on every node, for `remote test` and `doctor`. */
 

@@ -2,7 +2,6 @@
 #define CLI_REMOTES_REMOTE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Shared by the commands about remotes. */
 

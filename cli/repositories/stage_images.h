@@ -3,8 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* `caisson image list --stage`: the state of a stage today. */
 
 struct cli_client;

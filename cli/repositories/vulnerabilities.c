@@ -7,8 +7,6 @@
 #include "promotion/evidence/scan_gaps.h"
 #include "promotion/evidence/severity.h"
 
-#include <stdbool.h>
-
 #define ABSENT_NAMED 30u /* Platforms that one message names. */
 
 static bool has_some(const json_t *object, const char *key)

@@ -4,7 +4,6 @@
 #include "cli/table.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 /* The vulnerabilities of one image (the schema Vulnerabilities of docs/openapi.yaml), for `image

@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* What a tool left out when it listed the packages of an image. Its list does not say that, so this
  * is read from the image's manifest and from the tool's log. The functions append to gaps, a list

@@ -5,7 +5,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The packages of an image, as a scanner lists them: CycloneDX, with properties of its own. So only

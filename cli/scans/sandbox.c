@@ -115,7 +115,7 @@ static void close_all(int descriptors[DESCRIPTORS])
 
 /* In the child, where only system calls are safe. posix_spawn() cannot set limits. Go reserves far
  * more addresses than it uses, and databases are mapped, so the limit is on data alone. */
-__attribute__((noreturn)) static void become_bubblewrap(const struct run *run)
+[[noreturn]] static void become_bubblewrap(const struct run *run)
 {
     const struct rlimit data = {run->limits.memory, run->limits.memory}, none = {0, 0};
     int n = run->call->input.size > 0 ? DESCRIPTORS : DATA, copies[DESCRIPTORS];
@@ -148,7 +148,7 @@ static void kill_group(int number)
 /* In the child. The first process of a sandbox is bound to the life of bubblewrap only when the
  * sandbox is ready. If bubblewrap dies earlier, that process runs on, or waits for it for ever. So
  * this guard stays between us and bubblewrap, and kills their process group if either dies. */
-__attribute__((noreturn)) static void become_guard(const struct run *run, pid_t parent)
+[[noreturn]] static void become_guard(const struct run *run, pid_t parent)
 {
     const struct sigaction action = {.sa_handler = kill_group};
     sigset_t others;

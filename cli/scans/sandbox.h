@@ -5,7 +5,6 @@
 #include "base/error.h"
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Runs a program that reads hostile bytes, under bubblewrap. It has no network, no privileges and

@@ -4,7 +4,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* The robot that the workers of a scanner log in as. `caisson scanner` makes it, lets it pull the
  * database, and gets a key of it for the worker's file. */

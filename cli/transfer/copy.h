@@ -7,7 +7,6 @@
 #include "cli/transfer/source.h"
 #include "cli/transfer/target.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Copies the images of a plan into the cluster, several at once, each with all of its content and

@@ -7,7 +7,6 @@
 #include "cli/client.h"
 #include "cli/transfer/source.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -381,7 +381,7 @@ static const struct cli_option old_options[] = {
     {0},
 };
 
-_Static_assert(CLI_LIST_MAX <= REMOTE_NAMES_MAX, "all platforms fit");
+static_assert(CLI_LIST_MAX <= REMOTE_NAMES_MAX, "all platforms fit");
 
 static int read_platforms(struct remote_names *out)
 {

@@ -8,7 +8,6 @@
 #include "cli/transfer/export_choice.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

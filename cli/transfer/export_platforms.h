@@ -5,7 +5,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* `caisson image export --platform`. An index is exported unchanged, so that its digest and
  * signatures stay true, but without the entries of other platforms (layout_gaps.h). With an empty

@@ -8,7 +8,6 @@
 #include "cli/transfer/target.h"
 #include "cli/transfer/thread_pool.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Copies one image from a source into the cluster: its platforms, its blobs, then its manifest,

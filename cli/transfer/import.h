@@ -5,8 +5,6 @@
 #include "cli/cli.h"
 #include "cli/transfer/source.h"
 
-#include <stdbool.h>
-
 /* Imports images of other registries. It works in rounds until one copies nothing, because people
  * may push to the source meanwhile. All functions return CLI_OK, or an exit code after a message.
  */

@@ -3,8 +3,6 @@
 
 #include "base/digest.h"
 
-#include <stdbool.h>
-
 /* The images that a source of `caisson image import` had under a tag, in this run and in earlier
  * runs of this user. Some registries, such as zot, forget an image when its tag moves. Without this
  * record, the copied image would look like one that was pushed here.

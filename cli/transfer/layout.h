@@ -4,8 +4,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* OCI image layouts as a source of `caisson image import`: those of `caisson export`, with a list
  * signed by a cluster, and those of skopeo, podman, crane, oras, docker, containerd, buildx and
  * cosign.

@@ -8,7 +8,6 @@
 #include "cli/transfer/source.h"
 #include "store/catalog/access/known_keys.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #include "base/error.h"
 #include "cli/transfer/layout_files.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Writes an image layout, as a tar archive or into a directory. Until it is complete, an archive is

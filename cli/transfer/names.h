@@ -8,8 +8,6 @@
 #include "promotion/policy/repository_map.h"
 #include "store/catalog/name.h"
 
-#include <stdbool.h>
-
 /* Selects the repositories and images to import, and maps their names. Pure. */
 
 struct names_rule {

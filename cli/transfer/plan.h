@@ -6,7 +6,6 @@
 #include "cli/transfer/names.h"
 #include "cli/transfer/source.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

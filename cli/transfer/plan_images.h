@@ -7,8 +7,6 @@
 #include "cli/transfer/plan.h"
 #include "cli/transfer/source.h"
 
-#include <stdbool.h>
-
 /* Which images of one repository an import copies. Whether an untagged manifest is an image of its
  * own, and whether an attachment belongs to a chosen image, shows only while others are copied. */
 

@@ -7,7 +7,6 @@
 #include "cli/client.h"
 #include "cli/transfer/source.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The cluster that receives the images, through the same routes as for any client. Thread-safe. */

@@ -3,7 +3,6 @@
 #include "base/assert.h"
 #include "base/memory.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <uv.h>
 

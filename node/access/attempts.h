@@ -3,7 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Throttles logins: counts wrong passwords by account and network, and the work they caused. After

@@ -3,8 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* Checks passwords of people whom a company's directory knows
  * (node/access/directory/directories.h).
  *

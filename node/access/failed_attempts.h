@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "node/access/guess_tally.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Counts the wrong passwords that a company's directory was asked about. Directories lock an

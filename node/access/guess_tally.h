@@ -1,7 +1,6 @@
 #ifndef NODE_ACCESS_GUESS_TALLY_H
 #define NODE_ACCESS_GUESS_TALLY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The key of a scan job: a token (node/access/token.h) of the scanner's account that opens one

@@ -1,7 +1,6 @@
 #ifndef NODE_ACCESS_KEY_ENDS_H
 #define NODE_ACCESS_KEY_ENDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

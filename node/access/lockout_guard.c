@@ -47,7 +47,7 @@
 static const unsigned statuses[] = {
     [GUESS_NEW] = 204, [GUESS_KNOWN] = 401, [GUESS_WAIT] = 409, [GUESS_TOO_MANY] = 429};
 
-_Static_assert(sizeof(struct guess) == 16, "a guess travels as a pair of the gossip");
+static_assert(sizeof(struct guess) == 16, "a guess travels as a pair of the gossip");
 
 struct lockout_guard {
     uv_mutex_t lock;

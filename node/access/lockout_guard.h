@@ -8,7 +8,6 @@
 #include "node/access/login_gossip.h"
 #include "node/core/peers/peers.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Caches a directory's answers about passwords (node/access/directory_login.h), by their HMAC:

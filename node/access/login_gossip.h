@@ -3,7 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Nodes tell each other which logins failed and which worked, so that a stranger does not get three

@@ -4,7 +4,6 @@
 #include "base/error.h"
 #include "node/core/failure_kind.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The one place to report that something failed at a directory or an issuer. It writes the log, and
@@ -27,9 +26,9 @@ void provider_failures_close(struct provider_failures *failures);
 
 /* Report a failure. provider: the name of one that exists. The sentence is logged, unless it was
  * within the last minute: it should name the provider, may quote it, and must hold no secret. */
+[[gnu::format(printf, 4, 5)]]
 void provider_failed(struct provider_failures *failures, const char *provider,
-                     enum failure_kind kind, const char *format, ...)
-    __attribute__((format(printf, 4, 5)));
+                     enum failure_kind kind, const char *format, ...);
 /* Report a login that succeeded, or new settings: earlier failures no longer worry `doctor`. */
 void provider_worked(struct provider_failures *failures, const char *provider);
 /* Report less: it has answered. That ends only FAILURE_SILENT. */

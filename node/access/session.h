@@ -7,7 +7,6 @@
 #include "store/catalog/access/sessions.h"
 #include "store/catalog/command.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Sessions of browsers. A session is a text in a cookie, sealed by the cluster, so that every node

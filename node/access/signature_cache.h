@@ -3,8 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 /* Caches which tokens have a valid signature. Clients send the same token with each request, and
  * checking its signature takes several times as long as the rest of the request. Only the signature
  * is cached: the caller still checks the token's key, user and time. One per node; thread-safe. */

@@ -4,7 +4,6 @@
 #include "base/error.h"
 #include "node/access/logins.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Keeps refused passwords from revealing which names exist.

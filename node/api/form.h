@@ -3,7 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Bodies of application/x-www-form-urlencoded: "a=1&b=two%20words". */

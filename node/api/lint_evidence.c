@@ -9,7 +9,6 @@
 #include "promotion/evidence/facts.h"
 #include "promotion/evidence/sbom.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 /* What a type of gate needs of its signers. */

@@ -4,7 +4,6 @@
 #include "base/json.h"
 #include "promotion/evidence/ci_run.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 static bool ends_with(const char *text, const char *end)

@@ -6,7 +6,6 @@
 #include "node/core/route.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The driver runs the routes of /api/v1. Each route is a table row that names its steps, which

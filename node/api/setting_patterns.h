@@ -5,7 +5,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* The one check for the repository patterns in settings. Routes (`patterns` in
  * node/api/operation.h), files of settings, `caisson config lint` and `caisson doctor` all use it.

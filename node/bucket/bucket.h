@@ -3,7 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Manages a node's use of the bucket, as worker->bucket. It exists on every node, follows the

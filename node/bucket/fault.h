@@ -4,7 +4,6 @@
 #include "base/error.h"
 #include "store/catalog/content/object_names.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* When failed reads make an object unreadable: the rules that pulls (loss.c) and surveys share.

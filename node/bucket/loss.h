@@ -3,7 +3,6 @@
 
 /* Tells the log about objects that reads find missing, wrong or unreadable. On the home worker. */
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct fault_streak;

@@ -3,7 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Sends one local blob to the bucket, on the home worker's loop. A put that fails cleans nothing

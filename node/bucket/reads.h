@@ -7,7 +7,6 @@
 #include "node/download/downloads.h"
 #include "store/catalog/bucket/objects.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -3,8 +3,6 @@
 
 #include "store/catalog/bucket/bucket.h"
 
-#include <stdbool.h>
-
 /* The record of a bucket, for work that outlasts a view of the catalog. */
 
 #define BUCKET_COPY_TEXTS 11

@@ -1,8 +1,6 @@
 #ifndef NODE_BUCKET_REDIRECT_H
 #define NODE_BUCKET_REDIRECT_H
 
-#include <stdbool.h>
-
 /* Redirects: clients in the bucket's redirect_networks fetch large blobs that no disk has from the
  * bucket itself. This node cannot check those bytes, or withdraw the link. */
 

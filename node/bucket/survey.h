@@ -6,7 +6,6 @@
 #include "store/catalog/bucket/objects.h"
 #include "store/catalog/content/replication.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* One comparison of a bucket with the catalog, on the home worker.

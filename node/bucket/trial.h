@@ -5,8 +5,6 @@
 #include "node/bucket/bucket.h"
 #include "node/bucket/owner.h"
 
-#include <stdbool.h>
-
 /* A few requests to a bucket that need not be the cluster's yet, by a client of their own, on any
  * worker. Each kind of trial first reads owner.json. */
 

@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "node/bucket/survey.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The leader's runs over the whole bucket, one at a time: `bucket verify`, `prune` and `take-over`,

@@ -3,8 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* A member that must not vote again (node/cluster/data_state.h) is given up, and its node returns
  * as a new member (docs/decisions/0025). Its old files are put aside
  * (node/cluster/member_parts.h). Its blobs stay in place, since each is checked before it counts.

@@ -3,8 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* Paths inside a node's data directory. Each name is relative to the directory. These functions
  * block, and do not sync the directory. */
 

@@ -22,8 +22,9 @@
 
 #define SHOWN_NAME_MAX 65
 
-__attribute__((format(printf, 4, 5))) static void
-find(struct data_state *data_state, enum data_kind kind, enum error error, const char *format, ...)
+[[gnu::format(printf, 4, 5)]]
+static void find(struct data_state *data_state, enum data_kind kind, enum error error,
+                 const char *format, ...)
 {
     va_list arguments;
 

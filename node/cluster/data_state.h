@@ -5,8 +5,6 @@
 #include "node/cluster/files.h"
 #include "raft/exclusion.h"
 
-#include <stdbool.h>
-
 /* What a data directory holds, and what an operator can do about it. Every command that looks at a
  * data directory asks here, as the user that runs the node (docs/decisions/0025). The functions
  * block, change nothing, and need no lock, so the node may be running. */

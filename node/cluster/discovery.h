@@ -5,8 +5,6 @@
 #include "node/cluster/join_token.h"
 #include "node/cluster/shared_secret.h"
 
-#include <stdbool.h>
-
 /* How an empty node learns what lives at another node's data address, without trusting it yet
  * (docs/decisions/0068-kubernetes.md). Blocking.
  *   GET /internal/v1/discovery[?nonce=HEX]

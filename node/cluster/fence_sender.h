@@ -1,8 +1,6 @@
 #ifndef NODE_CLUSTER_FENCE_SENDER_H
 #define NODE_CLUSTER_FENCE_SENDER_H
 
-#include <stdbool.h>
-
 /* Keeps sending the notice of a take-over to the old members (store/catalog/recovery/fence.h), and
  * records what each of them reports (store/catalog/recovery/old_nodes.h). It runs on the first
  * worker of every member, because the link may return for only some of them. It also records the

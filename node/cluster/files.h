@@ -6,8 +6,6 @@
 #include "base/error.h"
 #include "store/catalog/member_labels.h"
 
-#include <stdbool.h>
-
 /* Reads and writes a node's identity in its data directory: the cluster id, the member id, the
  * key and the certificates. The functions block, so they are for startup and for CLI commands.
  * The directory contains:

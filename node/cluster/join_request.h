@@ -3,8 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* The request with which a node joins: a new key and its certificate signing request, by which the
  * cluster recognizes a repeated request (docs/decisions/0004). Both are in joining.json (0600) from
  * before the first attempt until the node is complete, so that an interrupted node repeats the same

@@ -3,8 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* The parts of a data directory that belong to one member of one cluster. When the node becomes
  * another member, after damage or in a recovery, they go to MEMBER_PARTS_ASIDE, where they stay
  * until the next time. Blobs and uploads are not among them.

@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* How a node proves to the holder of a person's key that it is a member of the cluster that made
  * the key, before the key is sent to it. Pure.

@@ -2,7 +2,6 @@
 #define NODE_CLUSTER_MOUNT_TABLE_H
 
 #include <limits.h>
-#include <stdbool.h>
 
 /* Tells an empty mount point from an empty disk, as far as the machine's tables can. */
 

@@ -5,7 +5,6 @@
 #include "node/cluster/join_token.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* If a cluster has permanently lost its majority, one of its members becomes the first of a new

@@ -3,8 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* Turns a member of a lost cluster into the first of a new one, in its own data directory. The new
  * files are created in recovery/ next to the old ones, which stay unchanged until then:
  *

@@ -6,7 +6,6 @@
 #include "node/cluster/join_token.h"
 #include "node/core/control/command_tables.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,6 @@
 #ifndef NODE_CLUSTER_SUCCESSOR_H
 #define NODE_CLUSTER_SUCCESSOR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* A node that starts without its volume joins on the bare mount point, and that member replaces the

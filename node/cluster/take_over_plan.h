@@ -4,7 +4,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* The plan of a take-over (docs/decisions/0076-take-over.md), and a member's pledge to it:
  *

@@ -5,8 +5,6 @@
 #include "base/error.h"
 #include "base/tls/tls.h"
 
-#include <stdbool.h>
-
 /* A member's TLS identity: its key, its certificate, and the CAs that it trusts, which are the
  * files in tls/. Since the catalog has the key of the CA, a member renews it alone: even after
  * years away, it needs no other member for that. */

@@ -1,8 +1,6 @@
 #ifndef NODE_CONTENT_BLOB_SERVE_H
 #define NODE_CONTENT_BLOB_SERVE_H
 
-#include <stdbool.h>
-
 /* Serves GET and HEAD requests for a blob or manifest by digest. Headers, conditional requests
  * and byte ranges follow the OCI distribution specification and RFC 9110 (sections 13 and 14).
  * Content of up to BLOB_CHECKED_MAX bytes (node/content/blob_answer.h) is verified against its

@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "node/content/manifest_load.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Finds the time when an image was built, as it says itself: the latest credible one of the

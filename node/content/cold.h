@@ -7,7 +7,6 @@
 #include "base/mailbox.h"
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* How this part reaches content that has an object in the bucket (node/bucket/cold.h). Call from

@@ -6,7 +6,6 @@
 #include "store/catalog/content/copy_rule.h"
 #include "store/catalog/members.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Gathers fresh evidence about one blob: it has copies read, one after the other, until the answer

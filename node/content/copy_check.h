@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "base/pool.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Reads this node's copy of a blob, because another copy is about to be given up for it, or

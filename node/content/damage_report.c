@@ -11,7 +11,7 @@
 #include "store/blobs/findings.h"
 #include "store/catalog/command.h"
 
-_Static_assert(BLOB_FINDINGS_MAX <= BAD_COPIES_MAX, "one command takes them all");
+static_assert(BLOB_FINDINGS_MAX <= BAD_COPIES_MAX, "one command takes them all");
 
 void damage_report_init(struct damage_report *report, struct worker *worker, struct periodic *job)
 {

@@ -3,7 +3,6 @@
 
 #include "store/blobs/blob_store.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The directories of blobs in which the flusher (node/content/flusher.h) could not write a file.

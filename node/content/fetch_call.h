@@ -1,7 +1,6 @@
 #ifndef NODE_CONTENT_FETCH_CALL_H
 #define NODE_CONTENT_FETCH_CALL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

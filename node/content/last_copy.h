@@ -1,8 +1,6 @@
 #ifndef NODE_CONTENT_LAST_COPY_H
 #define NODE_CONTENT_LAST_COPY_H
 
-#include <stdbool.h>
-
 struct digest;
 struct worker;
 

@@ -3,7 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <uv.h>
 
 /* The blobs that one worker has open for sending. Readers of the same blob share its descriptor and

@@ -2,7 +2,6 @@
 #define NODE_CONTENT_PACE_H
 
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,8 +1,6 @@
 #ifndef NODE_CONTENT_PULL_CHECK_H
 #define NODE_CONTENT_PULL_CHECK_H
 
-#include <stdbool.h>
-
 /* Fresh evidence that the images of a promotion can be pulled: for each blob, one holder has a
  * readable file of the right size. Whoever proposes a commit asks for it first, because apply sees
  * only the records of the copies (promotion/evaluation/storage.h). A holder whose file fails

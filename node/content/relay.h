@@ -1,8 +1,6 @@
 #ifndef NODE_CONTENT_RELAY_H
 #define NODE_CONTENT_RELAY_H
 
-#include <stdbool.h>
-
 /* Forwards the body of one client request (a PATCH, PUT or POST) to the session's targets as it
  * arrives: PUT /internal/v1/uploads/{uuid}?offset=N, one request per target and client request. A
  * target that fails or stalls for too long is dropped from the session. In a large upload, another

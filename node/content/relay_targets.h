@@ -1,8 +1,6 @@
 #ifndef NODE_CONTENT_RELAY_TARGETS_H
 #define NODE_CONTENT_RELAY_TARGETS_H
 
-#include <stdbool.h>
-
 /* The members that get a copy of an upload while it arrives (node/content/relay.h). */
 
 struct session;

@@ -3,7 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Fetches the content that this node should have according to the catalog, but lacks: gets it from

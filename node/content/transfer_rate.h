@@ -1,7 +1,6 @@
 #ifndef NODE_CONTENT_TRANSFER_RATE_H
 #define NODE_CONTENT_TRANSFER_RATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Bytes per second over the last seconds, from samples of a counter. Pure. */

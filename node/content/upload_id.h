@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The ids of uploads (docs/decisions/0020-placement.md). An id is 16 hex digits of a member's id,

@@ -1,8 +1,6 @@
 #ifndef NODE_CONTENT_UPLOADS_LEFT_H
 #define NODE_CONTENT_UPLOADS_LEFT_H
 
-#include <stdbool.h>
-
 /* Keeps uploads across a clean stop, so that no client has to repeat a push because of an upgrade:
  * the node waits for those that are active. It saves a list of the others (store/blobs/left.h), and
  * continues them at its next start. While it is away, the other nodes delay requests for them

@@ -12,8 +12,8 @@
 
 #define BACKLOG 128
 
-_Static_assert(ADMIN_SOCKET_PATH_MAX == sizeof((struct sockaddr_un){0}.sun_path),
-               "the path must fit into a socket address");
+static_assert(ADMIN_SOCKET_PATH_MAX == sizeof((struct sockaddr_un){0}.sun_path),
+              "the path must fit into a socket address");
 
 bool admin_socket_path(const char *data_dir, char out[ADMIN_SOCKET_PATH_MAX])
 {

@@ -3,7 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <uv.h>
 
 /* The Unix socket in a node's data directory, through which the local administrator sends requests

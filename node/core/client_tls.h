@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "base/sha256.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The node's certificate for clients, as currently stored in its files. */

@@ -5,7 +5,6 @@
 #include "base/log.h"
 #include "node/core/network.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

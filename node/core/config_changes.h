@@ -1,8 +1,6 @@
 #ifndef NODE_CORE_CONFIG_CHANGES_H
 #define NODE_CORE_CONFIG_CHANGES_H
 
-#include <stdbool.h>
-
 /* Compares two configurations, and determines which changes a running node can apply. */
 
 struct config;

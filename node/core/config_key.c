@@ -22,8 +22,8 @@ const struct config_key config_keys[] = {
 #undef KEY
     {0},
 };
-_Static_assert(sizeof config_keys / sizeof config_keys[0] <= CONFIG_KEYS_MAX,
-               "raise CONFIG_KEYS_MAX");
+static_assert(sizeof config_keys / sizeof config_keys[0] <= CONFIG_KEYS_MAX,
+              "raise CONFIG_KEYS_MAX");
 
 const struct config_key *config_key_find(const char *name)
 {

@@ -3,8 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* The source of the certificate for clients: two files (tls.*), or a certificate authority
  * (acme.*). */
 

@@ -3,7 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Parses hosts in the headers Host and Origin. Pure: nothing is looked up. */

@@ -3,8 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* The IP address or host name at which other machines reach this one. */
 
 #define HOST_MAX    80 /* "10.0.0.1", "[2001:db8::1]" or "node-1.example". */

@@ -1,8 +1,6 @@
 #ifndef NODE_CORE_ROUTE_H
 #define NODE_CORE_ROUTE_H
 
-#include <stdbool.h>
-
 /* Route tables: each row has the requests that it matches, the callers who may send them, and the
  * handler that answers. */
 

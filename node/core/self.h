@@ -2,7 +2,6 @@
 #define NODE_CORE_SELF_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

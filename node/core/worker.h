@@ -5,7 +5,6 @@
 #include "base/mailbox.h"
 #include "base/shares.h"
 
-#include <stdbool.h>
 #include <uv.h>
 
 /* A worker is a thread with its own event loop and its own listeners on the shared ports

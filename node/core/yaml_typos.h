@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* For yaml_tree.c: the mistakes in YAML that people cannot see. text is the whole file. */

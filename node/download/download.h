@@ -9,7 +9,6 @@
 #include "node/download/source.h"
 #include "store/blobs/transit.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* One blob that this node is downloading, for node/download/downloads.c. On the home worker. */

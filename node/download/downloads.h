@@ -9,7 +9,6 @@
 #include "base/mailbox.h"
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Downloads blobs from one origin (node/download/origin.h) to this node. Each blob has one

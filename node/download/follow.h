@@ -5,7 +5,6 @@
 #include "node/content/blob_range.h"
 #include "node/download/downloads.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Answers a GET with a blob while it is downloaded: the headers once the first bytes have arrived,

@@ -5,7 +5,6 @@
 #include "base/list.h"
 #include "base/mailbox.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

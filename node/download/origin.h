@@ -3,7 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* An origin provides blobs. It is the upstream registries of remotes (node/remotes/origin.c), the

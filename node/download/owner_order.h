@@ -3,7 +3,6 @@
 
 #include "store/catalog/members.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

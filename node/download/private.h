@@ -6,7 +6,6 @@
 #include "node/download/wrong.h"
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The inside of struct downloads, for the files of node/download/ and for origins. The first fields

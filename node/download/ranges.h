@@ -1,7 +1,6 @@
 #ifndef NODE_DOWNLOAD_RANGES_H
 #define NODE_DOWNLOAD_RANGES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Decides whether a range waits for the download of the whole blob, or gets its own request to the

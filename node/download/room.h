@@ -4,7 +4,6 @@
 #include "base/error.h"
 #include "store/blobs/transit.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Decides where a new download puts its bytes: on the disk, in a transit file

@@ -9,7 +9,6 @@
 #include "node/core/peers/peers.h"
 #include "store/catalog/members.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Provides the bytes of a blob from a member that has it, from the member that downloads it for the

@@ -3,7 +3,6 @@
 
 #include "base/digest.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Digests for which an upstream recently sent wrong content. Clients whose download was cut at the

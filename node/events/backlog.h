@@ -1,7 +1,6 @@
 #ifndef NODE_EVENTS_BACKLOG_H
 #define NODE_EVENTS_BACKLOG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* How far a webhook is behind. Only events count that match its patterns, and for which its format

@@ -1,8 +1,6 @@
 #ifndef NODE_EVENTS_CHAT_BATCH_H
 #define NODE_EVENTS_CHAT_BATCH_H
 
-#include <stdbool.h>
-
 /* One message for the events that wait for a chat, which takes only a few messages a minute. */
 
 struct catalog_txn;

@@ -6,7 +6,6 @@
 #include "store/catalog/members.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Builds the events that readers and receivers get from the rows of the event log

@@ -5,7 +5,6 @@
 #include "node/events/post.h"
 #include "store/catalog/events/webhooks.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

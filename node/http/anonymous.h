@@ -4,8 +4,6 @@
 #include "base/bytes.h"
 #include "node/core/config.h"
 
-#include <stdbool.h>
-
 /* Decides which anonymous callers may do everything (docs/decisions/0032-anonymous-callers.md). */
 
 struct exchange;

@@ -1,7 +1,6 @@
 #ifndef NODE_HTTP_BACKGROUND_H
 #define NODE_HTTP_BACKGROUND_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Runs the long part of a request on a background thread (base/background.h), so that it delays no

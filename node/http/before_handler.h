@@ -3,8 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* Runs between the check of a caller's rights and the route's handler. Refuses requests that are
  * never possible, whatever the rights, and first determines the owner of a name if necessary
  * (http_listener_options.settle). */

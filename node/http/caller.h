@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The caller of a request after it was admitted (node/http/login.h): how it logged in, and whether

@@ -1,7 +1,6 @@
 #ifndef NODE_HTTP_CERTIFICATE_H
 #define NODE_HTTP_CERTIFICATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The client certificate of a TLS connection as a login (node/access/issuers/certificates.h). Used

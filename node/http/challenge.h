@@ -3,8 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 struct exchange;
 
 /* This registry's host as used by the client, "registry.example:5000", for URLs in an answer. It

@@ -4,8 +4,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* One client connection of a listener: reads requests one after the other, and sends their
  * answers. */
 

@@ -3,8 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 /* Cookies of this registry's pages. Over TLS, names get the prefix __Host-, so that browsers accept
  * these cookies from nobody else, and the attribute Secure. Plain HTTP is only for pages on the
  * reader's own machine. */

@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Requests to /api/v1/dry-run/REST (docs/decisions/0063-dry-runs.md). They take the route of
  * /api/v1/REST, with its rights, but exchange_propose() only tries their commands. */

@@ -5,7 +5,6 @@
 #include "base/reason_code.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* The only place that converts an enum error to an HTTP status, a code and a reason. Under /v2, 4xx
  * codes are those of the OCI distribution specification ("Error Codes"); /api/v1 has more specific

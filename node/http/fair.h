@@ -1,7 +1,6 @@
 #ifndef NODE_HTTP_FAIR_H
 #define NODE_HTTP_FAIR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Shares a worker fairly among clients. A client that sends more requests than the configuration

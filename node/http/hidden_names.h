@@ -5,7 +5,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* A refusal repeats only the names that the caller used, and not the repositories behind them
  * (node/http/remote_name.h), which the caller may not be allowed to know. Every error passes

@@ -4,8 +4,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* Requests with a limited key. Every check of a permission applies the key's limits
  * (node/access/decision.h). But routes that need only a login may also act in the name of the
  * account, without such a check. This module decides which of them a limited key may use. */

@@ -1,7 +1,6 @@
 #ifndef NODE_HTTP_NETWORK_H
 #define NODE_HTTP_NETWORK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The network address of a client, for counting wrong passwords and for the audit trail. */

@@ -1,8 +1,6 @@
 #ifndef NODE_HTTP_ORIGIN_H
 #define NODE_HTTP_ORIGIN_H
 
-#include <stdbool.h>
-
 /* Protection against cross-site requests: browsers let pages of any web site send requests to this
  * registry, with the user's stored password or cookie. */
 

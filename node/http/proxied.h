@@ -3,8 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 /* Differences between the client's request and the one forwarded by a proxy: the scheme, the host,
  * and a prefix of all paths. A client that forges these headers only misleads itself. */
 

@@ -1,8 +1,6 @@
 #ifndef NODE_HTTP_RECORD_H
 #define NODE_HTTP_RECORD_H
 
-#include <stdbool.h>
-
 struct exchange;
 
 /* The request has ended: count and remember it (node/core/traffic/traffic.h), once. is_whole: the

@@ -5,8 +5,6 @@
 #include "base/error.h"
 #include "store/catalog/repositories/resolution.h"
 
-#include <stdbool.h>
-
 /* The names that clients use for repositories of remotes (store/catalog/remotes/remotes.h):
  *
  *   /v2/hub/library/nginx/...                  the full name

@@ -1,7 +1,6 @@
 #ifndef NODE_HTTP_REQUEST_SHARE_H
 #define NODE_HTTP_REQUEST_SHARE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Each account's share (base/shares.h) of the connections of a port. Only a connection with a

@@ -13,8 +13,8 @@ struct exchange;
 struct oci_error;
 
 /* Set the headers first, then answer. Values with control bytes are omitted (and logged). */
-void exchange_set_header(struct exchange *exchange, const char *name, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]]
+void exchange_set_header(struct exchange *exchange, const char *name, const char *format, ...);
 
 /* Let clients and proxies cache this answer for a year: for content by its digest. If a login was
  * needed, only that client may cache it: some proxies would otherwise serve it to everybody. */
@@ -43,9 +43,9 @@ void exchange_fail_with(struct exchange *exchange, const struct oci_error *answe
 /* 503: the client may retry after this many seconds; 0: after one. */
 void exchange_fail_later(struct exchange *exchange, unsigned seconds, const struct reason *why);
 /* An error whose reason has the name of its code. */
+[[gnu::format(printf, 5, 6)]]
 void exchange_fail_as(struct exchange *exchange, unsigned status, const char *code,
-                      json_t *detail_taken, const char *format, ...)
-    __attribute__((format(printf, 5, 6)));
+                      json_t *detail_taken, const char *format, ...);
 /* An answer in pieces: start (length -1: chunked), write while exchange_queued() is small, end. */
 void exchange_start(struct exchange *exchange, unsigned status, const char *content_type,
                     int64_t length);

@@ -4,8 +4,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* The session of a browser (node/access/session.h) in a request and its answer. */
 
 struct exchange;

@@ -1,7 +1,6 @@
 #ifndef NODE_HTTP_TRANSFERS_H
 #define NODE_HTTP_TRANSFERS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Decides which requests a planned stop waits for: transfers that are making progress. A transfer

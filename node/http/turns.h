@@ -3,7 +3,6 @@
 
 #include "base/list.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Shares the time of a worker's loop among accounts (exchange_background_client()). In one turn of

@@ -3,7 +3,6 @@
 
 #include "node/http/exchange.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The state of the catalog by which a request is answered. A name means different repositories at

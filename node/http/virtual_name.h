@@ -3,8 +3,6 @@
 
 #include "store/catalog/repositories/resolution.h"
 
-#include <stdbool.h>
-
 /* Names in virtual repositories (store/catalog/virtuals/virtuals.h): /v2/all/acme/web/... is served
  * from the owning member's repository, such as apps/acme/web. The route gets that name before
  * rights are checked, so that rights, quotas and the audit trail are the member's. */

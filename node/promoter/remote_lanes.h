@@ -10,7 +10,6 @@
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* The tags of remotes that automatic stages follow, in one list for each remote, so that a registry

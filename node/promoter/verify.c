@@ -456,9 +456,9 @@ static uint64_t add_layers(struct verify *verify, struct catalog_txn *txn,
     return bytes;
 }
 
-_Static_assert(KEPT_EVIDENCE_LAYERS_MAX <= LAYERS_MAX &&
-                   KEPT_EVIDENCE_BYTES_MAX <= EVIDENCE_BLOB_MAX,
-               "all layers of kept evidence can be loaded");
+static_assert(KEPT_EVIDENCE_LAYERS_MAX <= LAYERS_MAX &&
+                  KEPT_EVIDENCE_BYTES_MAX <= EVIDENCE_BLOB_MAX,
+              "all layers of kept evidence can be loaded");
 
 /* Returns false if the evidence is not kept. */
 static bool add_kept_layers(struct verify *verify, struct catalog_txn *txn)

@@ -2,7 +2,6 @@
 #define NODE_REGISTRY_CACHED_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Reads in repositories of remotes, through the cache (node/remotes/). True: the request is
  * answered, now or later. False: the route's repository does not belong to a remote, and nothing

@@ -1,8 +1,6 @@
 #ifndef NODE_REGISTRY_ELSEWHERE_H
 #define NODE_REGISTRY_ELSEWHERE_H
 
-#include <stdbool.h>
-
 struct buffer;
 struct catalog_txn;
 struct digest;

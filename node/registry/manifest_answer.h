@@ -1,8 +1,6 @@
 #ifndef NODE_REGISTRY_MANIFEST_ANSWER_H
 #define NODE_REGISTRY_MANIFEST_ANSWER_H
 
-#include <stdbool.h>
-
 /* Common parts of the answers to GET and HEAD of a manifest. */
 
 struct digest;

@@ -1,8 +1,6 @@
 #ifndef NODE_REGISTRY_PULL_USE_H
 #define NODE_REGISTRY_PULL_USE_H
 
-#include <stdbool.h>
-
 /* Which requests for a manifest count as a use of the image (node/remotes/uses.h). Those that only
  * copy or examine it must not, or a nightly job would keep every image for ever. */
 

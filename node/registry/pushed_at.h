@@ -4,8 +4,6 @@
 #include "node/content/build_time.h"
 #include "store/catalog/content/tags.h"
 
-#include <stdbool.h>
-
 /* The header with which a copy says when its tags were first pushed, in a PUT of a manifest:
  *
  *   Caisson-Pushed: 2026-11-23T18:00:00Z | unknown [; restored]

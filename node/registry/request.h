@@ -5,8 +5,6 @@
 #include "base/digest.h"
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* Shared by the handlers of manifests: parsing the reference, and answers to refused writes. */
 
 struct command_result;

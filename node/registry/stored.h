@@ -4,8 +4,6 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 
-#include <stdbool.h>
-
 /* Reads of manifests and blobs with ?stored=true, by which an import learns what is left to copy.
  * Only the repository's own content answers them: no remote, whose cache may lose it, and no other
  * member of a virtual repository. They do not count as pulls, and the HEAD of a manifest gets 206

@@ -4,7 +4,6 @@
 #include "base/digest.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Decides which lists of referrers may be answered although neither a quorum nor the upstream has
  * confirmed them.

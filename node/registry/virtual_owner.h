@@ -2,7 +2,6 @@
 #define NODE_REGISTRY_VIRTUAL_OWNER_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Determines the owner of a name in a virtual repository (store/catalog/virtuals/owners.h) if that
  * depends on the content of other registries. They are asked once for each name, before the first

@@ -6,7 +6,6 @@
 #include "base/error.h"
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The answer to a lookup about a remote repository (node/remotes/ask.h). All callers share it, on
@@ -43,8 +42,8 @@ void remote_answer_hold(struct remote_answer *answer);
 void remote_answer_release(struct remote_answer *answer); /* Accepts NULL. */
 
 /* Set the warning: 299 - "text", without characters that would end the quotes. */
-void remote_answer_warn(struct remote_answer *answer, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void remote_answer_warn(struct remote_answer *answer, const char *format, ...);
 /* The text of such a warning. */
 void remote_warning_read(const char *header, struct reason *out);
 

@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The repositories of a remote share cached blobs and downloads, but permissions are given by

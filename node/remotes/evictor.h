@@ -3,7 +3,6 @@
 
 #include "base/digest.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Eviction, the leader's part (store/catalog/cached/evictions.h): images of remotes that were not

@@ -7,7 +7,6 @@
 #include "node/remotes/ask.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Lists of a remote repository: its tags, and the referrers of an image. The upstream is asked at
  * most once in ten minutes for each. */

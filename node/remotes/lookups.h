@@ -7,7 +7,6 @@
 #include "base/map.h"
 #include "node/remotes/ask.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* This node's cache of what upstreams answered; lookups.c has its states. A direct lookup is

@@ -1,8 +1,6 @@
 #ifndef NODE_REMOTES_STALE_H
 #define NODE_REMOTES_STALE_H
 
-#include <stdbool.h>
-
 /* Answers that the upstream has not confirmed. The caller owns them. */
 
 struct lookup;

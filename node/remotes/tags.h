@@ -7,7 +7,6 @@
 #include "node/remotes/answer.h"
 #include "node/remotes/ask.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The current digest of a tag of a remote repository: the upstream's answer, which is valid for the

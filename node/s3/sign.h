@@ -3,7 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Amazon's Signature Version 4, for headers and for links. Pure. */

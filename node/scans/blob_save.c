@@ -7,7 +7,7 @@
 #include "store/catalog/scans/scans.h"
 
 /* NOLINTNEXTLINE(misc-redundant-expression): equal today, but set apart. */
-_Static_assert(SCAN_BLOB_MAX <= REPLICATE_LARGE_MAX, "the blobs are copied from memory");
+static_assert(SCAN_BLOB_MAX <= REPLICATE_LARGE_MAX, "the blobs are copied from memory");
 
 static struct scan_blob blob_of(struct bytes content)
 {

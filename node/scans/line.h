@@ -9,7 +9,6 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/scans/scans.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

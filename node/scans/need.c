@@ -173,7 +173,7 @@ static bool is_final(struct catalog_txn *txn, const struct write_rule *rule)
 {
     /* A survey asks about thousands of repositories of one stage in a row. The revision is the
      * digest of the document, so the last answer never becomes outdated. */
-    static _Thread_local struct {
+    static thread_local struct {
         struct digest revision;
         char stage[PIPELINE_NAME_MAX + 1];
         bool is_final;

@@ -5,7 +5,6 @@
 #include "base/digest.h"
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #include "node/scans/line.h"
 #include "store/catalog/table.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Decides which image is scanned next, and by which scan worker. The catalog determines which

@@ -9,7 +9,6 @@
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/table.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
 #include "promotion/record/promotion.h"
 #include "promotion/scans/scan_wanted.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Finds the scans that open promotions wait for, in passes of short steps. A pass visits all such

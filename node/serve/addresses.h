@@ -1,8 +1,6 @@
 #ifndef NODE_SERVE_ADDRESSES_H
 #define NODE_SERVE_ADDRESSES_H
 
-#include <stdbool.h>
-
 /* The addresses where this node listens, and where other nodes reach it.
  *
  * It listens where the configuration says, otherwise where it did at its last start. If that was

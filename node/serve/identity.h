@@ -3,8 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 struct cluster_files;
 struct config;
 struct data_state;

@@ -7,7 +7,6 @@
 #include "node/core/control/periodic.h"
 #include "node/core/files/operator_file.h"
 
-#include <stdbool.h>
 #include <uv.h>
 
 /* SIGHUP: reads the configuration again. Settings that can change while the node runs take effect

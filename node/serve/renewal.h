@@ -3,7 +3,6 @@
 
 #include "raft/consensus.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

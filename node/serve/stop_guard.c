@@ -49,7 +49,7 @@ static void shut_down_sockets(void)
     closedir(descriptors);
 }
 
-static _Noreturn void end_now(int code)
+[[noreturn]] static void end_now(int code)
 {
     log_writer_flush();
     shut_down_sockets();
@@ -71,7 +71,7 @@ static void look_cb(uv_timer_t *look)
 }
 
 /* Process 1 of a container cannot die of a signal, so it exits with the code that a shell shows. */
-static _Noreturn void die_of(int number)
+[[noreturn]] static void die_of(int number)
 {
     (void)signal(number, SIG_DFL);
     (void)raise(number);

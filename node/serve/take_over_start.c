@@ -64,8 +64,8 @@ static size_t pass_on(struct bytes notice, struct member_call *calls, size_t n)
     return n_left;
 }
 
-static _Noreturn void stay_fenced(struct node *node, struct bytes notice, const json_t *facts,
-                                  uint64_t self)
+[[noreturn]] static void stay_fenced(struct node *node, struct bytes notice, const json_t *facts,
+                                     uint64_t self)
 {
     struct member_call calls[MEMBERS_MAX] = {0};
     size_t n = list_others(facts, self, calls);

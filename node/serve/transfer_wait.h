@@ -4,7 +4,6 @@
 #include "base/mailbox.h"
 #include "node/http/transfers.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

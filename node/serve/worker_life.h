@@ -3,8 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* How a worker's listeners and peers open, drain and close. Its loop and thread are in
  * node/core/worker.h. */
 

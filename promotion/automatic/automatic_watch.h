@@ -1,7 +1,6 @@
 #ifndef PROMOTION_AUTOMATIC_AUTOMATIC_WATCH_H
 #define PROMOTION_AUTOMATIC_AUTOMATIC_WATCH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The leader's search for changes that automatic stages have not taken yet

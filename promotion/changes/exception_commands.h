@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The commands that change exceptions (store/catalog/scans/exceptions.h). A change that makes an

@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* The check "history" tells people what the stage's record says against the images of a plan
  * (promotion/releases/precedent.h). It warns. In a pipeline with forward_only, it fails if the plan

@@ -1,7 +1,6 @@
 #ifndef PROMOTION_EVALUATION_OVERTAKEN_CHECK_H
 #define PROMOTION_EVALUATION_OVERTAKEN_CHECK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The check "overtaken". An open promotion keeps its images from retention, so one that nobody

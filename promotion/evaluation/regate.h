@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Evaluates a stage's evidence gates again, for an image that is already in the stage. The gates

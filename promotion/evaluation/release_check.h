@@ -1,8 +1,6 @@
 #ifndef PROMOTION_EVALUATION_RELEASE_CHECK_H
 #define PROMOTION_EVALUATION_RELEASE_CHECK_H
 
-#include <stdbool.h>
-
 /* The check "releases". A promotion is superseded if a release changed after its user decided: it
  * would bring back an image that was withdrawn since the request, or set a tag that was rolled back
  * in its source, or it is a rollback whose preview was out of date at its request. */

@@ -1,8 +1,6 @@
 #ifndef PROMOTION_EVALUATION_SOURCE_CHECK_H
 #define PROMOTION_EVALUATION_SOURCE_CHECK_H
 
-#include <stdbool.h>
-
 /* The check "sources". A promotion waits while one of its images is withdrawn in a source of its
  * stage. With several sources, it also waits until each image is in all of them
  * (promotion/releases/presence.h). It is not a gate, so no override applies to it. */

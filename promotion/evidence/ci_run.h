@@ -4,7 +4,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* What a CA has certified about the CI run that signed, and what an identity may require of it. The
  * subject of a certificate names a workflow file, which any fork or branch can call. Only these

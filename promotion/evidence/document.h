@@ -3,8 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* Unsigned evidence: SBOMs as attachments, and the statements that BuildKit puts into an index. A
  * gate may accept such an SBOM; of the other documents it can only tell that they exist. */
 

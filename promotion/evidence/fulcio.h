@@ -2,7 +2,6 @@
 #define PROMOTION_EVIDENCE_FULCIO_H
 
 #include <openssl/x509.h>
-#include <stdbool.h>
 
 /* The extensions that Sigstore's CA, Fulcio, puts into a certificate. Its docs/oid-info.md defines
  * them. Each function returns false if one is there, but is malformed, too long or given twice.

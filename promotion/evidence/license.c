@@ -4,7 +4,6 @@
 #include "base/text/wildcard.h"
 
 #include <ctype.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>

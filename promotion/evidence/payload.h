@@ -6,7 +6,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Reading untrusted JSON and base64 inside evidence. what: a noun for it, used in refusals. */
 

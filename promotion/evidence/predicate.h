@@ -4,7 +4,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Predicates of in-toto statements, reduced to the details that facts keep. */
 

@@ -5,7 +5,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Attachments as people read them. Nothing is verified here, and no gate uses it. Any thread. */
 

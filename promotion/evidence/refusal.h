@@ -19,8 +19,8 @@ struct refusal {
 bool refusal_is_of_stale_root(struct bytes text);
 
 /* Fill it and return ERROR_DENIED. */
-enum error evidence_refuse(struct refusal *refusal, const char *code, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]]
+enum error evidence_refuse(struct refusal *refusal, const char *code, const char *format, ...);
 #ifdef __clang_analyzer__
 /* As for fail(): the analyzer sees one file at a time. */
 #define evidence_refuse(refusal, code, ...)                                                        \

@@ -4,7 +4,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Scan reports, reduced to the details that facts keep: short, and in one format for all tools,

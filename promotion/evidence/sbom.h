@@ -5,7 +5,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* SBOMs as evidence, reduced to the details that facts keep. */
 

@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* A gap is a part of an image that a scanner could not judge. A result with a gap is incomplete:
  * its lack of findings proves nothing about that part. The details of a result (report.c) list

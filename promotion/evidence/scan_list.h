@@ -6,7 +6,6 @@
 #include "promotion/evidence/advisories.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 /* The vulnerabilities in a scan report, in the format of facts: see report.c. */

@@ -5,7 +5,6 @@
 #include "promotion/evidence/scan_list.h"
 #include "promotion/evidence/severity.h"
 
-#include <stdbool.h>
 #include <string.h>
 #include <strings.h>
 

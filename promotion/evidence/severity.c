@@ -2,7 +2,6 @@
 
 #include "promotion/evidence/cvss.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>

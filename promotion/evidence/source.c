@@ -2,7 +2,6 @@
 
 #include "base/json.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 /* Reads both forms of a ref: "git+https://git.example/shop/web@refs/heads/main", and BuildKit's

@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* OpenVEX documents, reduced to their claims about the subject of the in-toto statement:
  *

@@ -4,8 +4,6 @@
 #include "promotion/gates/cause.h"
 #include "promotion/gates/gates.h"
 
-#include <stdbool.h>
-
 /* A gate's combined answer about the digests of one promoted image. Private to promotion/.
  *
  * Tools attach evidence to an index, or to each image in it. A gate that needs evidence about the

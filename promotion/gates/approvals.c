@@ -42,9 +42,9 @@
 #define PEOPLE_SIZE 768
 #define CHANGE_SIZE 512 /* The size of the text that says what has changed since an approval. */
 
-_Static_assert(APPROVALS_MAX <= SEATS_PEOPLE_MAX &&
-                   RULES_MAX * DOCUMENT_NAMES_MAX <= SEATS_PEOPLE_MAX,
-               "all people can be seated");
+static_assert(APPROVALS_MAX <= SEATS_PEOPLE_MAX &&
+                  RULES_MAX * DOCUMENT_NAMES_MAX <= SEATS_PEOPLE_MAX,
+              "all people can be seated");
 
 struct approvals_settings {
     struct people_rule rules[RULES_MAX];

@@ -9,7 +9,6 @@
 #include "promotion/wording/remedy.h"
 
 #include <ctype.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

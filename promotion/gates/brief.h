@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Outcomes in a few words, for boards and lists. They leave out repositories, which some readers
  * may not see, and remaining seconds, so that they change only with the result. They must never be

@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Why the evidence that a gate wants is missing. Often several attachments do not count, and the

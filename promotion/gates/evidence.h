@@ -131,7 +131,8 @@ void evidence_lacks(struct evidence_case *one, const char *what, const char *cod
 /* After a failure for want of any evidence: let onMissing decide, unless some was refused. */
 void evidence_excuse_missing(struct evidence_case *one);
 /* Fail because of this digest. The text becomes "NAME: TEXT"; next tells users what to do. */
+[[gnu::format(printf, 4, 5)]]
 void evidence_fail(struct evidence_case *one, const char *code, const char *next,
-                   const char *format, ...) __attribute__((format(printf, 4, 5)));
+                   const char *format, ...);
 
 #endif

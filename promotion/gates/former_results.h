@@ -1,7 +1,6 @@
 #ifndef PROMOTION_GATES_FORMER_RESULTS_H
 #define PROMOTION_GATES_FORMER_RESULTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* What a gate needs to know about a kept result (promotion/record/signed_results.h) that the

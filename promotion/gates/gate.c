@@ -10,8 +10,8 @@
 
 /* Helpers for the outcomes of gates. */
 
-_Static_assert(GATE_TEXT_SIZE <= PROMOTION_REFUSAL_MAX, "promotions store the texts of gates");
-_Static_assert(GATE_HOLD_SIZE == PROMOTION_ID_SIZE + 1, "holds have ids like promotions");
+static_assert(GATE_TEXT_SIZE <= PROMOTION_REFUSAL_MAX, "promotions store the texts of gates");
+static_assert(GATE_HOLD_SIZE == PROMOTION_ID_SIZE + 1, "holds have ids like promotions");
 
 #define ABRIDGED_TEXT_MAX 399
 #define ABRIDGED_NEXT_MAX 299

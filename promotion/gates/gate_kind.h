@@ -4,7 +4,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A type of gate. Each has its own file (soak.c, approvals.c, ...) and a row in the table of

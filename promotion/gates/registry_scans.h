@@ -5,7 +5,6 @@
 #include "promotion/gates/scan_incomplete.h"
 #include "store/catalog/scans/scans.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

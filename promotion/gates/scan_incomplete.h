@@ -5,7 +5,6 @@
 #include "promotion/evidence/scan_gaps.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Incomplete results (promotion/evidence/scan_gaps.h) in the gate "vulnerabilities": one passes
  * only if allowIncomplete names each of its gaps. Private to that gate. */

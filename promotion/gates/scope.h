@@ -5,7 +5,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* The kinds of artifacts that a gate applies to: its member "appliesTo".
  *

@@ -218,7 +218,7 @@ static struct report find_report(const struct gate_input *input, const struct di
     return report;
 }
 
-_Static_assert(GATE_CHECK_SIZE > STATUS_CONTEXT_MAX, "an outcome has room for the name of a check");
+static_assert(GATE_CHECK_SIZE > STATUS_CONTEXT_MAX, "an outcome has room for the name of a check");
 
 static void decide_context(const struct gate_input *input, const struct promotion_item *item,
                            const struct wanted_context *wanted, bool is_short,

@@ -2,7 +2,6 @@
 #define PROMOTION_GATES_VEX_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 /* The OpenVEX statements about the vulnerabilities of one image: promotion/evidence/vex.h. */

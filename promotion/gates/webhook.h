@@ -1,7 +1,6 @@
 #ifndef PROMOTION_GATES_WEBHOOK_H
 #define PROMOTION_GATES_WEBHOOK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The settings of a gate of type "webhook". */

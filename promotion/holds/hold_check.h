@@ -3,7 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The part of an evaluation that checks freezes and quarantines (promotion/holds/holds.h). They

@@ -1,7 +1,6 @@
 #ifndef PROMOTION_LIFECYCLE_DEPENDENCIES_H
 #define PROMOTION_LIFECYCLE_DEPENDENCIES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

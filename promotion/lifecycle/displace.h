@@ -1,7 +1,6 @@
 #ifndef PROMOTION_LIFECYCLE_DISPLACE_H
 #define PROMOTION_LIFECYCLE_DISPLACE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* What a commit does to the promotions that wait to enter the same repositories.

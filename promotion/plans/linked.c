@@ -11,7 +11,7 @@
 #include "promotion/record/closure.h"
 #include "promotion/record/promotion.h"
 
-_Static_assert(LINKED_MAX == STAGES_MAX - 1, "a request may name every stage that has a source");
+static_assert(LINKED_MAX == STAGES_MAX - 1, "a request may name every stage that has a source");
 
 enum error linked_stages_check(const struct linked_stages *stages,
                                const struct promotion_request *request, struct reason *why)

@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Whose checks the status gates of a pipeline accept, now or in an earlier document. */
 

@@ -8,7 +8,6 @@
 #include "store/catalog/table.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Stage receipts: signed attestations that an image has entered a stage, for admission control. A
  * stage with "receipts" owns that repository, which has a tag sha256-<hex>.att for each promoted

@@ -3,8 +3,6 @@
 
 #include "base/digest.h"
 
-#include <stdbool.h>
-
 /* Copies of content that a member found damaged or missing on its own disk. Each gets an audit
  * record "copy.damaged" or "copy.missing" with digest, size and the member's name.
  * node/content/repair.h replaces them. */

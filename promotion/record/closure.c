@@ -27,7 +27,7 @@
  * index of slots keeps the cost of a hostile graph (thousands of edges to the same digests)
  * proportional to its edges. */
 
-_Static_assert(CLOSURE_DIGESTS_MAX > REFERENCES_MAX, "what one push may hold can be promoted");
+static_assert(CLOSURE_DIGESTS_MAX > REFERENCES_MAX, "what one push may hold can be promoted");
 
 #define ADVICE ": promote the images of its index one by one, or delete attachments"
 
@@ -105,7 +105,7 @@ static bool follow(struct search *search, const struct digest *digest)
 
 static bool enqueue(struct search *search, size_t entry)
 {
-    _Static_assert(IMAGE_DEPTH_MAX == 8, "old logs and the sentences below rely on this limit");
+    static_assert(IMAGE_DEPTH_MAX == 8, "old logs and the sentences below rely on this limit");
 
     if (search->depth > IMAGE_DEPTH_MAX) {
         search_fail(search, ERROR_TOO_LARGE, &search->closure->entries[entry].digest,

@@ -3,8 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 /* The version tags that rollbacks and withdrawals have deleted. Nodes and caches may still have
  * the image under that name, so no promotion may give it to another image. The records are never
  * removed. */

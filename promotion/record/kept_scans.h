@@ -5,7 +5,6 @@
 #include "base/digest.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 /* The scan evidence of a committed promotion (promotion/gates/scan_evidence.h), for its receipts:

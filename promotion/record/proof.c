@@ -35,7 +35,7 @@
 #define ASK_SIZE_MAX     (DIGESTS_SIZE_MAX + 1024)
 #define ASK_FIELDS       10
 
-_Static_assert(ASK_SIZE_MAX + TABLE_KEY_MAX < RECORD_SIZE_MAX, "a record holds each request");
+static_assert(ASK_SIZE_MAX + TABLE_KEY_MAX < RECORD_SIZE_MAX, "a record holds each request");
 
 /* --- records ---------------------------------------------------------------------------------- */
 

@@ -3,8 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 /* From LEVEL_11 on, the audit trail records a repeated refusal once. Two refusals are the same if
  * they have the same kind, actor, promotion and text, and the trail has no other news about the
  * promotion or its pipeline's policy between them. What the caller writes, such as a comment, makes

@@ -1,8 +1,6 @@
 #ifndef PROMOTION_RECORD_SIZE_H
 #define PROMOTION_RECORD_SIZE_H
 
-#include <stdbool.h>
-
 struct catalog_txn;
 struct promotion;
 

@@ -32,8 +32,9 @@ const char *offer_decision_name(enum offer_decision decision)
 }
 
 /* Returns true, so that checks can be chained. */
-__attribute__((format(printf, 3, 4))) static bool
-pass_over(struct release_offer *offer, enum offer_decision decision, const char *format, ...)
+[[gnu::format(printf, 3, 4)]]
+static bool pass_over(struct release_offer *offer, enum offer_decision decision, const char *format,
+                      ...)
 {
     va_list arguments;
 

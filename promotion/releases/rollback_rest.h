@@ -3,7 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* What is left of an open rollback after other changes to its repositories. It leaves alone what

@@ -5,7 +5,6 @@
 #include "promotion/retention/protection.h"
 #include "store/catalog/keep_reason.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* May this image be deleted automatically? The leader's jobs, apply, previews and explanations all

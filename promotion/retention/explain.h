@@ -5,6 +5,7 @@ struct reason;
 
 /* Fill why (may be NULL) with a sentence about something other than an error; for errors use
  * fail(). */
-void explain(struct reason *why, const char *format, ...) __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void explain(struct reason *why, const char *format, ...);
 
 #endif

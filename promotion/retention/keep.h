@@ -6,7 +6,6 @@
 #include "base/error.h"
 #include "promotion/retention/version_ranks.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Whether a retention rule (store/catalog/retention/retention_rules.h) keeps a tag. Pure, and

@@ -6,7 +6,6 @@
 #include "base/error.h"
 #include "store/catalog/keep_reason.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Reasons to keep an image and its tag, however old they are. This is a part of

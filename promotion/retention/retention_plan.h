@@ -9,7 +9,6 @@
 #include "store/catalog/retention/retention_rules.h"
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,7 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Which vulnerabilities were announced (scan_news.h), so that not every image that has one

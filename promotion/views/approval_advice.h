@@ -2,7 +2,6 @@
 #define PROMOTION_VIEWS_APPROVAL_ADVICE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Tells users who can approve a promotion, or that nobody can and what to do about it. A gate's
  * "fix" is stored, stays as it was released, and only repeats the pipeline's rule. This advice

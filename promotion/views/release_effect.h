@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Says what a promotion does to the releases of one repository, such as "1.5.0 replaces 1.4.0". The
  * rules go by the spelling of versions, so people must be able to see a wrong guess. This is not

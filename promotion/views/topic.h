@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* What a text of a promotion is about, which decides who may read it (node/api/promotion/sight.h).
  * An evaluation knows the image or the hold behind each outcome. Of a stored text, only its code

@@ -6,7 +6,6 @@
 #include "promotion/record/promotion.h"
 #include "promotion/wording/remedy_wordings.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -5,7 +5,6 @@
 #include "base/crc32c.h"
 #include "raft/disk/little_endian.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Segments, vote file and snapshots begin with a magic, a version and, at crc_at, the CRC of all

@@ -5,7 +5,6 @@
 #include "base/error.h"
 
 #include <raft.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The wire format between peers.

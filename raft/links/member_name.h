@@ -1,7 +1,6 @@
 #ifndef RAFT_LINKS_MEMBER_NAME_H
 #define RAFT_LINKS_MEMBER_NAME_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #include "base/list.h"
 
 #include <raft.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

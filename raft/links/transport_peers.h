@@ -1,7 +1,6 @@
 #ifndef RAFT_LINKS_TRANSPORT_PEERS_H
 #define RAFT_LINKS_TRANSPORT_PEERS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct peer;

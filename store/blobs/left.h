@@ -4,8 +4,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* Uploads survive a clean stop. Their files stay in uploads/ as left-<32 hex digits>
  * (upload_leave()), with a list, the file `left`, that has the owner's data about each. Without the
  * list, for example after a crash, the next start removes them all; so does a version of the

@@ -1,7 +1,6 @@
 #ifndef STORE_BLOBS_READ_TIMES_H
 #define STORE_BLOBS_READ_TIMES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* When each blob was last read, so that a cache can give up the oldest. It is the file's access

@@ -31,7 +31,6 @@
 #include "store/blobs/staging.h"
 #include "store/blobs/sums.h"
 
-#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>

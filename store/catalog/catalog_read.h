@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "store/catalog/table.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Read transactions on the catalog, and lookups of repositories in them. Strings in all records are

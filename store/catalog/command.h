@@ -251,8 +251,8 @@ struct outcome {
 };
 
 /* Fail the command; all its changes so far are undone at its end (see catalog_apply()). */
-enum error outcome_fail(struct outcome *outcome, enum error error, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]]
+enum error outcome_fail(struct outcome *outcome, enum error error, const char *format, ...);
 /* Returns true if the body was decoded to its end. Otherwise fails the outcome with
  * ERROR_INVALID. */
 bool body_check(const struct unpacker *body, struct outcome *outcome);

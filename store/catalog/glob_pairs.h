@@ -3,8 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 /* Comparisons of two globs of repository names (store/catalog/name.h). Each glob has at most
  * NAME_MAX_SIZE bytes. The time is proportional to the product of their lengths. */
 

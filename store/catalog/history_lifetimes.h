@@ -3,7 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* How long the catalog keeps the three parts of its history. promotion/retention/prune.h removes

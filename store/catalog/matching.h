@@ -5,7 +5,6 @@
 #include "store/catalog/name_index.h"
 #include "store/catalog/table.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Loops over the repositories that a glob matches, and over the globs that match a repository

@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-_Static_assert((NAMES_NEAR & (NAMES_NEAR - 1)) == 0, "capacities are powers of two");
+static_assert((NAMES_NEAR & (NAMES_NEAR - 1)) == 0, "capacities are powers of two");
 
 struct bytes names_at(const struct names *names, size_t i)
 {

@@ -4,7 +4,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/table.h"
 
-static _Thread_local struct {
+static thread_local struct {
     struct catalog_txn txn;
     unsigned depth, n_lent;
 } shared;

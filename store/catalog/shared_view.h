@@ -1,8 +1,6 @@
 #ifndef STORE_CATALOG_SHARED_VIEW_H
 #define STORE_CATALOG_SHARED_VIEW_H
 
-#include <stdbool.h>
-
 /* Lets several readers on one thread see the same state, although each calls catalog_read() for
  * itself: the functions that resolve a name, check the rights on it, and look up its tag. */
 

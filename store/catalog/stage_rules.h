@@ -4,8 +4,6 @@
 #include "base/bytes.h"
 #include "store/catalog/table.h"
 
-#include <stdbool.h>
-
 /* The names of each stage, as store/ knows them. store/catalog/content/rules.h sets these records
  * and judges writes by them; store/catalog/config/overlaps.h keeps others out of the names. */
 

@@ -189,7 +189,7 @@ static MDB_dbi dbi_of(const struct catalog_txn *txn, enum table table)
     return txn->file->tables[table];
 }
 
-static _Noreturn void table_failed(const struct catalog_txn *txn, enum table table, int code)
+[[noreturn]] static void table_failed(const struct catalog_txn *txn, enum table table, int code)
 {
     fail_stop("table %s of the metadata database in %s: %s", names[table], txn->file->directory,
               mdb_strerror(code));

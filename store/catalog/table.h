@@ -253,7 +253,7 @@ bool table_first_key(struct table_cursor cursor, struct table_key *out);
  * REMOTE_FOR_EACH. */
 
 /* NOLINTBEGIN(bugprone-macro-parentheses): the arguments are names of variables. */
-#define SCOPED_CURSOR(name) struct table_cursor name __attribute__((cleanup(table_cursor_close)))
+#define SCOPED_CURSOR(name) struct table_cursor name [[gnu::cleanup(table_cursor_close)]]
 /* Declares row, a struct table_cursor. */
 #define ROW_FOR_EACH(row, cursor) for (SCOPED_CURSOR(row) = (cursor); table_cursor_next(&row);)
 #define TABLE_FOR_EACH(row, txn, table) ROW_FOR_EACH (row, table_cursor(txn, table, BYTES_NONE, 0))
@@ -267,7 +267,7 @@ bool table_first_key(struct table_cursor cursor, struct table_key *out);
 /* A loop for iterators that have more state than a cursor. start is a struct TYPE, which is
  * passed to TYPE_next() and TYPE_close(). */
 #define WALK_FOR_EACH(record, type, start)                                                         \
-    for (struct type walk_of_##record __attribute__((cleanup(type##_close))) = (start);            \
+    for (struct type walk_of_##record [[gnu::cleanup(type##_close)]] = (start);                    \
          type##_next(&walk_of_##record, &record);)
 /* Like RECORD_FOR_EACH, for a next(cursor, ..., &record) that selects records by further
  * arguments. These arguments are evaluated for each record. */

@@ -27,7 +27,7 @@
 #define WAITING_MAX 4096 /* Further syncs wait in the kernel. */
 #define SECOND_NS   1000000000
 
-static _Noreturn void give_up(const char *what)
+[[noreturn]] static void give_up(const char *what)
 {
     perror(what);
     _exit(1);
@@ -61,7 +61,7 @@ static int intercept_syncs(void)
 }
 
 /* All delays are equal, so the oldest sync is always the next one that is due. */
-static _Noreturn void delay_syncs(int listener, int64_t delay_ns, int count_file)
+[[noreturn]] static void delay_syncs(int listener, int64_t delay_ns, int count_file)
 {
     static struct {
         uint64_t id;

@@ -53,7 +53,8 @@ void access_run(struct access_fixture *fixture, const bool *is_done);
 void access_propose(struct worker *worker, struct control_propose *request, control_propose_cb cb);
 
 /* Parses JSON that is written with single quotes. The caller frees the result. */
-json_t *access_json(const char *format, ...) __attribute__((format(printf, 1, 2)));
+[[gnu::format(printf, 1, 2)]]
+json_t *access_json(const char *format, ...);
 
 /* Packs grants such as "pull,push:dev/web !delete:dev/web", where '!' marks a deny rule. The caller
  * releases the result. */

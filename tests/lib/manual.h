@@ -8,7 +8,6 @@
 #include "tests/lib/test.h"
 
 #include <ctype.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

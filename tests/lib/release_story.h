@@ -83,8 +83,8 @@ struct story_answer {
     char text[STORY_TEXT_MAX];
 };
 /* Append a word, after a space unless it is the first. */
-void story_say(struct story_answer *answer, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void story_say(struct story_answer *answer, const char *format, ...);
 /* The service's current releases by name, oldest first. The leader has a '*', the one that the
  * lockfile pins has a '@' if it is another, and withdrawn ones follow with a '-'. The last word
  * is "..." if the list is incomplete. */

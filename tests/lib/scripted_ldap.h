@@ -64,8 +64,8 @@ unsigned scripted_ldap_port(const struct scripted_ldap *server);
 /* Adds an entry, or replaces the one with its name: "DN|attribute=value|attribute=value". The
  * search account may not read an attribute that begins with '?', and may neither read nor search by
  * one that begins with '-'. The root entry has an empty DN. */
-void scripted_ldap_put(struct scripted_ldap *server, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void scripted_ldap_put(struct scripted_ldap *server, const char *format, ...);
 /* Replaces all entries by those of a list that ends with NULL, and ends the fault. */
 void scripted_ldap_load(struct scripted_ldap *server, const char *const *entries);
 #define LDAP_LOAD(server, ...) scripted_ldap_load(server, (const char *const[]){__VA_ARGS__, NULL})

@@ -26,7 +26,7 @@
 #define BODY_MAX ((size_t)64 * 1024 * 1024)
 #define UPTIME_S 86400 /* The monotonic clock at scripted_open(). */
 /* The real function takes the place of this one if the test links its module. */
-#define REPLACEABLE __attribute__((weak))
+#define REPLACEABLE [[gnu::weak]]
 
 struct scripted_node scripted;
 

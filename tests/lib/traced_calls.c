@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <linux/magic.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <sys/statfs.h>
 #include <sys/utsname.h>

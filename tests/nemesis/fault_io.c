@@ -29,7 +29,8 @@ struct control {
 
 static struct control *control;
 
-__attribute__((constructor)) static void setup(void)
+[[gnu::constructor]]
+static void setup(void)
 {
     const char *path = getenv("FAULT_IO_CONTROL"), *directory = getenv("FAULT_IO_CONTROLS");
     char own[4096];
@@ -90,7 +91,7 @@ static int counts(int fd)
     return is_file(fd, &has_name) && (has_name || atomic_load(&control->io_from_then_on));
 }
 
-#define NEXT(name) ((__typeof__(&name))dlsym(RTLD_NEXT, #name))
+#define NEXT(name) ((typeof(&name))dlsym(RTLD_NEXT, #name))
 
 /* A disk that is about to die, or that many share, answers late. A shorter delay also ends the
  * calls that wait already. */

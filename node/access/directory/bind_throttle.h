@@ -4,7 +4,6 @@
 #include "base/error.h"
 #include "node/core/peers/socket.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Throttles binds (logins) of a directory's search account. Its password may have changed there,

@@ -8,7 +8,6 @@
 #include "node/access/directory/person.h"
 #include "store/catalog/access/providers.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Lookups in the company's directories, which are identity providers in the catalog. They run in

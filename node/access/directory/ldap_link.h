@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "node/core/peers/socket.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* One connection to an LDAP server, for one thread. libldap speaks the protocol; sockets, TLS and

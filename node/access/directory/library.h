@@ -35,7 +35,7 @@
     X(ldap_value_free_len)
 
 struct ldap_library {
-#define X(name) __typeof__(name) *(name);
+#define X(name) typeof(name) *(name);
     LDAP_FUNCTIONS(X)
 #undef X
 };

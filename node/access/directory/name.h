@@ -3,8 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 /* Append the normal form of a distinguished name, which is the same for all its spellings, such as
  * "CN=Able\, Alice, OU=People" and "cn=Able\2C Alice,ou=People": ASCII letters in lower case,
  * single spaces, none around parts, and escapes as hex digits. Returns false if it is not such a

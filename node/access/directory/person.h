@@ -8,7 +8,6 @@
 #include "store/catalog/access/external_identities.h"
 #include "store/catalog/command.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,8 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* The kind of a directory, which decides how to find people and groups there. The server tells its
  * kind itself; filters are never tried out, since a wrong one may succeed and find nothing. */
 

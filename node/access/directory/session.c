@@ -187,8 +187,9 @@ enum error session_refresh(struct session *session, struct catalog *catalog, str
 
 /* --- steps ------------------------------------------------------------------------------------ */
 
+[[gnu::format(printf, 4, 5)]]
 static void step_end(struct directory_lookup *lookup, enum lookup_step step, uint64_t since_ns,
-                     const char *format, ...) __attribute__((format(printf, 4, 5)));
+                     const char *format, ...);
 
 static void step_end(struct directory_lookup *lookup, enum lookup_step step, uint64_t since_ns,
                      const char *format, ...)

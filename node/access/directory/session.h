@@ -6,7 +6,6 @@
 #include "node/access/directory/settings.h"
 #include "node/core/peers/socket.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* One thread's session with one directory: its settings from the catalog, and a connection that is

@@ -18,7 +18,7 @@
 
 #define MEMBER "certificate_ca"
 
-_Static_assert(TLS_URI_MAX < CLAIM_TEXT_MAX, "a rule can name every URI");
+static_assert(TLS_URI_MAX < CLAIM_TEXT_MAX, "a rule can name every URI");
 
 /* --- the issuer ------------------------------------------------------------------------------- */
 

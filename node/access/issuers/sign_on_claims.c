@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-_Static_assert(EXTERNAL_CLAIMED_MAX >= MAPPINGS_MAX, "a person can be in all mapped groups");
+static_assert(EXTERNAL_CLAIMED_MAX >= MAPPINGS_MAX, "a person can be in all mapped groups");
 
 /* --- the name --------------------------------------------------------------------------------- */
 

@@ -9,7 +9,6 @@
 #include "node/core/route.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Single sign-on of people at an issuer (OpenID Connect).
  *
@@ -75,8 +74,9 @@ void sign_on_end(struct sign_on *login);
 void sign_on_fail(struct sign_on *login, enum error error, const struct reason *why);
 /* The same for a failure at the issuer, which is also reported (node/access/provider_failures.h).
  */
+[[gnu::format(printf, 4, 5)]]
 void sign_on_refuse(struct sign_on *login, enum failure_kind kind, enum error error,
-                    const char *format, ...) __attribute__((format(printf, 4, 5)));
+                    const char *format, ...);
 /* The same for the client's last error, with advice. refused: the error to answer with if the
  * issuer did answer. */
 void sign_on_pass_on(struct sign_on *login, enum error refused);

@@ -59,8 +59,8 @@ static void begin_step(struct trial *trial, const char *step)
     trial->begun_ns = clock_monotonic_ns();
 }
 
-__attribute__((format(printf, 2, 3))) static void end_step(struct trial *trial, const char *format,
-                                                           ...)
+[[gnu::format(printf, 2, 3)]]
+static void end_step(struct trial *trial, const char *format, ...)
 {
     struct reason result;
     va_list args;

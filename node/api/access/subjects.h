@@ -6,7 +6,6 @@
 #include "node/core/route.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 struct api_call;
 struct catalog_txn;

@@ -6,7 +6,6 @@
 #include "node/core/route.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Users. The table ends with a row of zeros.
  *

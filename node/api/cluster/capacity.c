@@ -16,7 +16,7 @@ static bool ranks_alike(const struct placement *a, const struct placement *b)
 /* The result is valid until the thread's next call. */
 static const unsigned *count_slots(const struct placement *placement, unsigned copies)
 {
-    static _Thread_local struct {
+    static thread_local struct {
         struct placement placement;
         unsigned copies;
         unsigned slots[MEMBERS_MAX];

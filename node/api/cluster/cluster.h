@@ -6,7 +6,6 @@
 #include "node/core/route.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* The routes about the cluster and its members, and the parts of /metrics. */
 

@@ -153,10 +153,9 @@ static void conclude(struct cluster_health *health, enum health_answer given, co
     }
 }
 
-__attribute__((format(printf, 5, 6))) static void add(struct judge *judge, enum problem_kind kind,
-                                                      const struct node_facts *node,
-                                                      const struct node_facts *other,
-                                                      const char *format, ...)
+[[gnu::format(printf, 5, 6)]]
+static void add(struct judge *judge, enum problem_kind kind, const struct node_facts *node,
+                const struct node_facts *other, const char *format, ...)
 {
     struct problem problem = {.kind = kind,
                               .member = node != NULL ? node->member->id : 0,

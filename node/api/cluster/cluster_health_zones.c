@@ -71,8 +71,8 @@ static void group(struct zone_judge *judge, const struct node_facts *nodes, size
 /* --- the answer ------------------------------------------------------------------------------- */
 
 /* The first "no" stands. It replaces an "unknown". */
-__attribute__((format(printf, 3, 4))) static void
-conclude(struct zone_health *out, enum health_answer given, const char *format, ...)
+[[gnu::format(printf, 3, 4)]]
+static void conclude(struct zone_health *out, enum health_answer given, const char *format, ...)
 {
     va_list arguments;
 

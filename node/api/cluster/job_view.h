@@ -3,8 +3,6 @@
 
 #include "node/core/route.h"
 
-#include <stdbool.h>
-
 /* Shows the health of the background jobs (node/core/jobs.h). Tables end with a row of zeros.
  *
  *   GET /api/v1/cluster/jobs   {"nodes": [{"name", "jobs": [...]}]}, from all nodes that answer */

@@ -1,8 +1,6 @@
 #ifndef NODE_API_CLUSTER_READINESS_H
 #define NODE_API_CLUSTER_READINESS_H
 
-#include <stdbool.h>
-
 /* Whether this node should get clients. It always needs a quorum and the log. After a start it also
  * passes two stages, each only once:
  *

@@ -5,7 +5,6 @@
 #include "node/api/operation.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 /* The kinds of settings that files can contain. Each is one row, with the form of its objects, and

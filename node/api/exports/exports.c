@@ -142,7 +142,7 @@ static json_t *statement_of(struct exchange *exchange, json_t *subjects, json_t 
         json_of_text(exchange_actor(exchange)), "platforms", platforms);
 }
 
-_Static_assert(EXPORT_IMAGES_MAX <= TRANSFER_ITEMS_MAX, "one record has all images");
+static_assert(EXPORT_IMAGES_MAX <= TRANSFER_ITEMS_MAX, "one record has all images");
 
 static struct bytes repository_of(struct exchange *exchange, const json_t *image)
 {

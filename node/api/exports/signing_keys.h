@@ -5,7 +5,6 @@
 #include "node/core/route.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Public keys of clusters.
  *

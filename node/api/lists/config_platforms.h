@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Gives one request the platforms of images without an index. Only their configs name them, and
  * those are blobs that another node may have. As with node/api/lists/scan_reader.h, the view asks,

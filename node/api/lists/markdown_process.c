@@ -138,7 +138,8 @@ static bool run_child(void)
 
 /* This runs before main(), so that every program that can start the child can also be it. glibc
  * passes the arguments to such functions. */
-__attribute__((constructor)) static void become_child(int argc, char **argv)
+[[gnu::constructor]]
+static void become_child(int argc, char **argv)
 {
     if (argc == 2 && strcmp(argv[1], CHILD_OPTION) == 0) {
         _exit(run_child() ? EXIT_SUCCESS : EXIT_FAILURE);

@@ -5,8 +5,6 @@
 #include "base/digest.h"
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* Turns content into the README that the API shows, and keeps the results that were used last. All
  * threads share them. A result depends only on the content, so it never becomes outdated. The cache
  * knows nothing of permissions or deletions, which the caller must check first. */

@@ -5,8 +5,6 @@
 #include "base/error.h"
 #include "node/content/background_read.h"
 
-#include <stdbool.h>
-
 /* GET /api/v1/repositories/{name}/images/{digest}/sbom?platform=&scanner=: the package list that
  * one of the registry's scanners has stored for an image. It is CycloneDX in gzip, and is sent as
  * it is, because a node never unpacks a list. */

@@ -6,7 +6,6 @@
 #include "promotion/scans/image_scan.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Gives one request the findings and package names of scan results, which are blobs. A view cannot
  * wait, so it runs more than once:

@@ -5,7 +5,6 @@
 #include "base/text/name.h"
 #include "node/api/lists/stage_state.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Walks over the stages of all pipelines, one after the other (node/api/lists/stage_state.h). Each

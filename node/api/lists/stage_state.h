@@ -7,7 +7,6 @@
 #include "store/catalog/name.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Walks over the current images of a stage, by repository and digest, and finds the state of each

@@ -3,8 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 /* Caches small values that were computed from blobs of findings, so that the state of a stage and
  * the difference between two stages do not require parsing every blob again. A key is the SHA-256
  * of all inputs, so no entry gets stale; the inputs of different kinds of values must never be the

@@ -5,7 +5,6 @@
 #include "promotion/evidence/severity.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The state of one image in a stage today: its vulnerabilities, and the result of the stage's

@@ -3,8 +3,6 @@
 
 #include "promotion/evaluation/evidence_wanted.h"
 
-#include <stdbool.h>
-
 /* For routes that only evaluate promotions: have the excerpts of scan results made that the gates
  * lack (promotion/gates/scan_judge.h), so that the answer is final and not "wait". Excerpts
  * change no result, so even a read or a dry run may store them. The step that calls one of these

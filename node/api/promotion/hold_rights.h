@@ -5,7 +5,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Who may see, set and lift holds. Administrators of the cluster may do everything. Others may set
  * a hold if they administer all repositories that it covers. Such a hold is "of a team", and

@@ -3,8 +3,6 @@
 
 #include "base/json.h"
 
-#include <stdbool.h>
-
 /* What this node knows about the copies that a promotion waits for (promotion/evaluation/storage.h)
  * that the catalog does not: whether something stops it. Call from any worker. */
 

@@ -66,7 +66,7 @@ struct observatory {
     struct change_set changes;
 };
 
-static _Thread_local struct observatory *observatory;
+static thread_local struct observatory *observatory;
 
 /* --- evaluations ------------------------------------------------------------------------------ */
 

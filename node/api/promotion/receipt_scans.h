@@ -5,8 +5,6 @@
 #include "base/error.h"
 #include "node/content/manifest_load.h"
 
-#include <stdbool.h>
-
 /* The scan evidence of a committed promotion, for those who may read its receipt:
  *
  *   GET /api/v1/promotions/{id}/scans                    all its entries

@@ -5,7 +5,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Decides what a caller may see of a promotion, in documents, events, activity and refusals.
  *

@@ -4,7 +4,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* The caller's possible actions on an open promotion, by the same rules as in the log. */
 

@@ -1,7 +1,6 @@
 #ifndef NODE_API_REMOTES_PROBE_H
 #define NODE_API_REMOTES_PROBE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Finds out whether each node can reach the upstream of each remote now, and can log in there.

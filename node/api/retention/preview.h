@@ -5,7 +5,6 @@
 #include "store/catalog/retention/retention_rules.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Finds the tags that retention rules would remove now. A million tags take seconds. */

@@ -47,12 +47,12 @@
 /* Changes go to the leader, which has the claims. A signed statement needs no claim, so that a
  * change of leader does not waste it. */
 
-_Static_assert(SCAN_PACKAGES_MAX <= (size_t)REPLICATE_SIZE_MAX, "lists are copied from memory");
-_Static_assert(SCAN_UNCHANGED_MAX <= SCAN_SAME_MAX, "one statement is one command");
+static_assert(SCAN_PACKAGES_MAX <= (size_t)REPLICATE_SIZE_MAX, "lists are copied from memory");
+static_assert(SCAN_UNCHANGED_MAX <= SCAN_SAME_MAX, "one statement is one command");
 /* NOLINTNEXTLINE(misc-redundant-expression): equal today, but set apart. */
-_Static_assert(SCAN_INSTALLED_MAX <= SCAN_NAMES_MAX, "the row keeps them");
+static_assert(SCAN_INSTALLED_MAX <= SCAN_NAMES_MAX, "the row keeps them");
 /* NOLINTNEXTLINE(misc-redundant-expression): likewise. */
-_Static_assert(SCAN_CHANGES_MAX <= SCAN_NEWS_MAX, "the command carries them");
+static_assert(SCAN_CHANGES_MAX <= SCAN_NEWS_MAX, "the command carries them");
 
 /* The state of every route here begins with this. */
 struct sender {

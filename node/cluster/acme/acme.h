@@ -1,7 +1,6 @@
 #ifndef NODE_CLUSTER_ACME_ACME_H
 #define NODE_CLUSTER_ACME_ACME_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The certificate for clients, if the configuration names an authority that speaks ACME: the leader

@@ -5,7 +5,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Signing ACME requests (RFC 8555, 6.2), and answering challenges (8.1). Pure. */
 

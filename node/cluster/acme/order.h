@@ -8,7 +8,6 @@
 #include "node/core/peers/retry.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

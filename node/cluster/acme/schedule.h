@@ -2,7 +2,6 @@
 #define NODE_CLUSTER_ACME_SCHEDULE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* When to order a certificate, to try again, and to ask for advice. Certificates live from a day

@@ -1,8 +1,6 @@
 #ifndef NODE_CONTENT_UPKEEP_CATALOG_CHECK_H
 #define NODE_CONTENT_UPKEEP_CATALOG_CHECK_H
 
-#include <stdbool.h>
-
 /* Verifies this node's catalog in the background (store/catalog/table_walk.h), so that damage is
  * found within ten minutes even if the node takes no snapshot. Damage stops the process, and the
  * next start rebuilds the catalog. There is one for each node. Call all functions on worker 0. */

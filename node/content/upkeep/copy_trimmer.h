@@ -1,7 +1,6 @@
 #ifndef NODE_CONTENT_UPKEEP_COPY_TRIMMER_H
 #define NODE_CONTENT_UPKEEP_COPY_TRIMMER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

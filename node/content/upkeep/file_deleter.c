@@ -44,7 +44,6 @@
 #include "store/catalog/placement.h"
 #include "store/catalog/table.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,6 @@
 #ifndef NODE_CONTENT_UPKEEP_FILE_DELETER_H
 #define NODE_CONTENT_UPKEEP_FILE_DELETER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Removes this node's files after a collection: it goes through the list of drops, after each start

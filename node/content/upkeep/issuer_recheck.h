@@ -2,7 +2,6 @@
 #define NODE_CONTENT_UPKEEP_ISSUER_RECHECK_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* The leader's recheck (node/content/upkeep/recheck.h) for an issuer. It uses each person's refresh
  * token, reads their groups as a login does, and ends the access of those whom the issuer refuses,

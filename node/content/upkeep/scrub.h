@@ -3,7 +3,6 @@
 
 #include "base/digest.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Verifies all content that this node holds according to the log: a pass reads it from the disk, in

@@ -5,7 +5,6 @@
 #include "base/mailbox.h"
 
 #include <stdatomic.h>
-#include <stdbool.h>
 
 /* Calls from a worker to the control thread, with a bounded wait. The log's own timeouts run on the
  * control thread, which a hung disk can block. So each worker watches its calls with one timer, and

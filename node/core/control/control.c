@@ -45,7 +45,7 @@
 /* Longer than the log's timeouts, so that these decide as long as the control thread runs. */
 #define CALL_LIMIT_MS (CONTROL_ELECTION_MS + CONTROL_APPLIED_MS + 1000)
 
-_Static_assert(CATALOG_RESULTS_KEPT >= COMMANDS_REMEMBERED, "retries happen once");
+static_assert(CATALOG_RESULTS_KEPT >= COMMANDS_REMEMBERED, "retries happen once");
 
 struct control {
     uv_loop_t *loop;

@@ -1,7 +1,6 @@
 #ifndef NODE_CORE_CONTROL_LEADER_SPACE_H
 #define NODE_CORE_CONTROL_LEADER_SPACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Disk space and leadership: a leader with a full disk, or a witness, hands over to a member with

@@ -5,7 +5,6 @@
 #include "node/core/jobs.h"
 #include "store/catalog/command.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -1,7 +1,6 @@
 #ifndef NODE_CORE_CONTROL_SITE_LINK_H
 #define NODE_CORE_CONTROL_SITE_LINK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* How old the state of a member in the standby site can be (docs/decisions/0075-sites.md). Such a

@@ -44,7 +44,7 @@ struct write {
     uint64_t busy_ns; /* catalog_machine_busy_ns() when it was proposed. */
 };
 
-static _Thread_local struct list writers;
+static thread_local struct list writers;
 static struct shares shares; /* Bytes of the commands that the node's requests wait for. */
 
 static struct writer *writer_find(struct worker *worker, uint64_t account)

@@ -5,7 +5,6 @@
 #include "base/error.h"
 
 #include <openssl/types.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The parsed CAs of all outgoing connections of this process. Parsing Debian's list takes about

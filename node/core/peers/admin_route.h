@@ -5,7 +5,6 @@
 
 #include <curl/curl.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 
 /* Leads a command's requests for the node on its own machine to that node's socket
  * (node/core/admin_socket.h).

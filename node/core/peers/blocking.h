@@ -6,7 +6,6 @@
 #include "node/core/peers/dial.h"
 
 #include <curl/curl.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* HTTP requests that block their thread: for the command line, and for a node that joins. A client
@@ -70,8 +69,8 @@ void blocking_free(struct blocking *http);
 /* Forget the last request, and prepare a GET. Copies all of request. */
 void blocking_begin(struct blocking *http, const struct blocking_request *request);
 /* Add a line such as "Accept: text/plain". "Name:" removes a header that libcurl would send. */
-void blocking_header(struct blocking *http, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void blocking_header(struct blocking *http, const char *format, ...);
 /* Change the method. body: NULL for none; its bytes are borrowed until the request has run. */
 void blocking_method(struct blocking *http, const char *method, const struct bytes *body);
 /* Send the request, and append the answer's body to answer. If that passes the buffer's limit, the

@@ -1,7 +1,6 @@
 #ifndef NODE_CORE_PEERS_CONTENT_RANGE_H
 #define NODE_CORE_PEERS_CONTENT_RANGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Parses the range of content in an answer with status 206 (RFC 9110, 14.4). Pure. */

@@ -4,7 +4,6 @@
 #include "base/list.h"
 
 #include <curl/curl.h>
-#include <stdbool.h>
 #include <uv.h>
 
 /* libcurl's multi interface on a uv loop: its sockets and its timer. Embedded in its owner. */

@@ -6,7 +6,6 @@
 #include "node/core/peers/url_place.h"
 
 #include <curl/curl.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
 #include <sys/types.h>

@@ -1,8 +1,6 @@
 #ifndef NODE_CORE_PEERS_ENVIRONMENT_PROXY_H
 #define NODE_CORE_PEERS_ENVIRONMENT_PROXY_H
 
-#include <stdbool.h>
-
 /* Chooses a command's proxy from https_proxy, HTTPS_PROXY, http_proxy, all_proxy and ALL_PROXY, as
  * curl does. HTTP_PROXY does not count, because it may come from a request in a CGI program. */
 

@@ -18,7 +18,7 @@
 
 #define TURN_MS 60000u /* How long a member that got an answer stays the first to try. */
 
-_Static_assert(ERRAND_MEMBERS_MAX >= PEERS_MAX, "an errand can list all members");
+static_assert(ERRAND_MEMBERS_MAX >= PEERS_MAX, "an errand can list all members");
 
 /* A request to a member. It outlives an errand that is cancelled. */
 struct errand_call {

@@ -6,7 +6,6 @@
 #include "base/list.h"
 #include "node/core/peers/curl_loop.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* One HTTP request to one URL, without redirects, logins or retries. The rules of

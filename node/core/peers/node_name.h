@@ -2,7 +2,6 @@
 #define NODE_CORE_PEERS_NODE_NAME_H
 
 #include <curl/curl.h>
-#include <stdbool.h>
 
 /* How a command connects to a particular node of a cluster whose certificate has only the name of
  * the registry.

@@ -1,7 +1,6 @@
 #ifndef NODE_CORE_PEERS_PROBE_H
 #define NODE_CORE_PEERS_PROBE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Tells slow members from dead ones, by a probe on a connection of its own. */

@@ -3,8 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 /* Extracts the error message of a registry or another service, for our own reasons and logs. Pure.
  */
 

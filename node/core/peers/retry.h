@@ -3,7 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Decides whether and when a request that is safe to repeat is sent again. A failure may pass if

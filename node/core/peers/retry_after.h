@@ -3,7 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Parses a Retry-After header (RFC 9110, 10.2.3). Pure. */

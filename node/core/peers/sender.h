@@ -1,8 +1,6 @@
 #ifndef NODE_CORE_PEERS_SENDER_H
 #define NODE_CORE_PEERS_SENDER_H
 
-#include <stdbool.h>
-
 /* Requests with a streamed or large body use connections of their own instead of libcurl's, which
  * sends each TLS record alone: here one write takes many of them. For node/core/peers/request.c,
  * which starts and ends each request. The connections are kept and carry one request at a time. */

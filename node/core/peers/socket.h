@@ -4,7 +4,6 @@
 #include "base/error.h"
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Connections without libcurl, by the same rules as node/core/peers/dial.h. They are for threads

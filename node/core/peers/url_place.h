@@ -1,8 +1,6 @@
 #ifndef NODE_CORE_PEERS_URL_PLACE_H
 #define NODE_CORE_PEERS_URL_PLACE_H
 
-#include <stdbool.h>
-
 /* The server of a URL, read by the same parser that libcurl uses to connect. */
 
 struct url_place {

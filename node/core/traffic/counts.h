@@ -1,8 +1,6 @@
 #ifndef NODE_CORE_TRAFFIC_COUNTS_H
 #define NODE_CORE_TRAFFIC_COUNTS_H
 
-#include <stdbool.h>
-
 /* Counters of this node's work for clients since it started, and their text for /metrics.
  * Thread-safe. The number of samples is limited: clients cannot choose the values of labels. */
 

@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "node/core/route.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Facts about a finished request, for counters and lists of requests. */

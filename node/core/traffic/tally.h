@@ -3,7 +3,6 @@
 
 #include "store/catalog/statistics/statistics.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Sums that one thread adds to and another takes away, without a lock, in memory of a fixed size.

@@ -5,7 +5,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Client requests to this node: counts them, writes them to the access log, and remembers them for
  * a while. One per node; thread-safe. The functions below that workers call accept NULL, since

@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Sends one request to all other members at once, for an exchange that combines their answers.
  * Members of the other site whose link is down count as failed at once, since that may last for

@@ -1,8 +1,6 @@
 #ifndef NODE_HTTP_HANDLER_AT_LEADER_H
 #define NODE_HTTP_HANDLER_AT_LEADER_H
 
-#include <stdbool.h>
-
 /* For requests about work that only the leader does. */
 
 struct exchange;

@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* The tags by which users know an image. Tags of signatures and other attachments are never
  * included. The caller owns each returned value. */

@@ -1,8 +1,6 @@
 #ifndef NODE_HTTP_HANDLER_LONG_POLL_H
 #define NODE_HTTP_HANDLER_LONG_POLL_H
 
-#include <stdbool.h>
-
 /* Requests that wait until there is something for their client, and only while it is there. */
 
 struct exchange;

@@ -2,7 +2,6 @@
 #define NODE_HTTP_HANDLER_LOST_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

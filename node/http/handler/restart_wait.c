@@ -13,7 +13,6 @@
 #include "node/http/exchange.h"
 #include "raft/consensus.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <uv.h>
 

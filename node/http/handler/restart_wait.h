@@ -1,7 +1,6 @@
 #ifndef NODE_HTTP_HANDLER_RESTART_WAIT_H
 #define NODE_HTTP_HANDLER_RESTART_WAIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A member that restarts, for example in an upgrade, announces this before it stops, and returns

@@ -1,8 +1,6 @@
 #ifndef NODE_HTTP_HANDLER_WRITE_RULE_H
 #define NODE_HTTP_HANDLER_WRITE_RULE_H
 
-#include <stdbool.h>
-
 /* Refuses writes early if a repository only accepts promotions, or is read-only. The apply of every
  * command that writes content enforces both (store/catalog/content/rules.c, config/read_only.c);
  * this checks before the body is read, and explains the refusal. */

@@ -10,7 +10,6 @@
 #include "node/remotes/tags.h"
 #include "store/catalog/name.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -6,7 +6,6 @@
 #include "store/catalog/remotes/mirror_settings.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,8 +7,6 @@
 #include "node/remotes/ask.h"
 #include "promotion/holds/followed_holds.h"
 
-#include <stdbool.h>
-
 /* Gets the quarantines of the Caisson that a mirror follows, and sets and lifts their copies here
  * (promotion/holds/followed_holds.h). Runs on the home worker (node/remotes/remotes.h). */
 

@@ -8,7 +8,6 @@
 #include "store/catalog/mirrors/mirrors.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Gets the receipts of an image from the Caisson that it comes from: those of all committed

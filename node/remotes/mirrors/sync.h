@@ -7,7 +7,6 @@
 #include "store/catalog/mirrors/mirrors.h"
 #include "store/catalog/remotes/mirror_settings.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* One sync of one repository of a mirror: list the tags, get the digests of their images,

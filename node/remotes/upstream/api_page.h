@@ -5,7 +5,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Reads a page of a product's JSON API, and finds the next one. Pure. */
 

@@ -3,8 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 /* Parses a registry's requirements for logins from its WWW-Authenticate headers (RFC 9110, 11.6.1).
  * Pure. */
 

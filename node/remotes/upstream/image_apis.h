@@ -6,7 +6,6 @@
 #include "node/remotes/upstream/api.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Facts about the APIs with which products name untagged images, and the times of pushes. Pure. */

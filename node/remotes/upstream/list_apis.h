@@ -4,8 +4,6 @@
 #include "base/bytes.h"
 #include "node/remotes/upstream/api.h"
 
-#include <stdbool.h>
-
 /* Facts about the APIs with which products list their repositories. Pure. */
 
 /* In the texts, {below} stands for the requested namespace, {first} for its first part, {each} for

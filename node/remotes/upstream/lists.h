@@ -3,8 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 /* Joins the pages of tags and referrers. */
 
 struct upstream_transfer;

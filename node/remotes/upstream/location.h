@@ -4,8 +4,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* URLs that a registry redirects to. Pure: nothing is looked up. */
 
 #define LOCATION_MAX ((size_t)16 * 1024) /* Signed URLs of object stores have a few KiB. */

@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "base/list.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Logins at the registries of remotes. Each repository has a token: a token for pulls from it, or

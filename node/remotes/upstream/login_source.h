@@ -4,8 +4,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-#include <stdbool.h>
-
 /* Reads the logins of remotes from files in the directory `remote_credentials` of each node, so
  * that the log contains only their names. A file contains "user:password"; an executable file
  * prints it, and gets the upstream's URL as its argument. Printed logins are used for ten

@@ -1,8 +1,6 @@
 #ifndef NODE_REMOTES_UPSTREAM_PATIENCE_H
 #define NODE_REMOTES_UPSTREAM_PATIENCE_H
 
-#include <stdbool.h>
-
 /* A command waits out limits and short outages. A node only waits for moments: its clients are
  * waiting, and can be served from the cache or ask again. */
 

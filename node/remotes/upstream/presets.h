@@ -3,8 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 /* Facts about common registries: their URL, token services and content hosts. Pure. Lists are texts
  * separated by spaces; ".a.example" means all subdomains. */
 

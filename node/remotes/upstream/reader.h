@@ -6,7 +6,6 @@
 #include "node/remotes/upstream/upstream.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* upstream.h for commands: one registry, and calls that block. The requests run on a thread of the
  * reader's own. Any number of threads may call it at once, except to open and close it.
@@ -29,7 +28,8 @@ struct reader_options {
     const char *who;  /* For messages: "the source". A literal, like hint. */
     const char *hint; /* The options for a login: "--user and --password-file". */
     /* Tells the user that requests wait. Called on the reader's thread. */
-    void (*note)(const char *format, ...) __attribute__((format(printf, 1, 2)));
+    [[gnu::format(printf, 1, 2)]]
+    void (*note)(const char *format, ...);
 };
 
 /* Sends nothing yet. ERROR_INVALID: not a URL with http or https. */

@@ -6,7 +6,6 @@
 #include "base/mailbox.h"
 #include "node/remotes/upstream/upstream.h"
 
-#include <stdbool.h>
 #include <uv.h>
 
 /* Shared by reader.c and reader_blob.c: a call from any thread to the reader's loop.
@@ -17,7 +16,8 @@
 
 struct reader {
     const char *who, *hint;
-    void (*note)(const char *format, ...) __attribute__((format(printf, 1, 2)));
+    [[gnu::format(printf, 1, 2)]]
+    void (*note)(const char *format, ...);
     char *ca_file, *below;
     struct buffer login;
     struct upstream_command command;

@@ -4,8 +4,6 @@
 #include "node/remotes/upstream/location.h"
 #include "node/remotes/upstream/reader.h"
 
-#include <stdbool.h>
-
 struct walk {
     const struct image_api *api;
     struct image_reading reading;

@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "store/catalog/name.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Finds the tags in a page, {"tags": ["a", "b"], ...}, while it arrives, in constant memory. Some

@@ -9,7 +9,6 @@
 #include "node/remotes/upstream/tag_page.h"
 #include "node/remotes/upstream/upstream.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* One request of a caller, from upstream_start() to its last event, including all hops:

@@ -1,8 +1,6 @@
 #ifndef NODE_REMOTES_UPSTREAM_TRANSFER_URL_H
 #define NODE_REMOTES_UPSTREAM_TRANSFER_URL_H
 
-#include <stdbool.h>
-
 /* The URLs of the distribution specification. */
 
 struct digest;

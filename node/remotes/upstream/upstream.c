@@ -19,7 +19,6 @@
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

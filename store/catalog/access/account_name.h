@@ -5,8 +5,6 @@
 #include "base/error.h"
 #include "store/catalog/table.h"
 
-#include <stdbool.h>
-
 /* The one rule for names of users, robots and trust rules; groups and identity providers follow it,
  * too. Names are ASCII, so that none can look like another, and they need no tables of Unicode.
  *

@@ -6,7 +6,6 @@
 #include "base/sha256.h"
 #include "store/catalog/table.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Certificates between members, from LEVEL_6 on: the former CAs, and each member's report

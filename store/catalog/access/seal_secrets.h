@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The secrets from which the keys of sealed texts are derived (node/core/cluster_seal.h), and the

@@ -3,7 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The last change that a person or a pipeline has made. Terms and log indexes also grow in a

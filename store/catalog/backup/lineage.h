@@ -2,7 +2,6 @@
 #define STORE_CATALOG_BACKUP_LINEAGE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

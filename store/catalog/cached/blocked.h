@@ -5,7 +5,6 @@
 #include "base/digest.h"
 #include "store/catalog/table.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Blocked digests: manifests and blobs that no repository of a remote may have. One entry blocks a

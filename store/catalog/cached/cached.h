@@ -5,7 +5,6 @@
 #include "base/digest.h"
 #include "store/catalog/table.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Content of a remote, from its upstream. Manifests in its repositories may be incomplete: an index

@@ -7,7 +7,6 @@
 #include "store/catalog/keep_reason.h"
 #include "store/catalog/name.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Eviction removes images of remotes and caches (store/catalog/content/caches.h) to make room. The

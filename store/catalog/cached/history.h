@@ -3,7 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* The history of remotes' tags. Upstreams move tags freely, so the history is limited: an entry is

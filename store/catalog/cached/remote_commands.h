@@ -3,8 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 /* Commands on remotes (store/catalog/remotes/remotes.h). */
 
 struct command_id;

@@ -5,8 +5,6 @@
 #include "store/catalog/stage_rules.h"
 #include "store/catalog/table.h"
 
-#include <stdbool.h>
-
 /* A promotion-only stage owns its names. Nothing else that answers for names may overlap its
  * pattern, or clients would get images by the stage's names that passed no gate. Mirrors only fill
  * remotes, so the remote stands for them.

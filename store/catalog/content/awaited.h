@@ -3,7 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Content that awaits a manifest: a user has uploaded, mounted or found it, and has not pushed a

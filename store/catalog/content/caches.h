@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "store/catalog/table.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Cache repositories are for content that can be recreated, such as layers that one build keeps for

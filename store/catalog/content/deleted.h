@@ -6,7 +6,6 @@
 #include "base/error.h"
 #include "store/catalog/table.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Deleted manifests, with the data for restoring them. A manifest can only be restored to its old

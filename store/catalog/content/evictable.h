@@ -3,8 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 /* The usage of remotes and caches (store/catalog/content/caches.h), which can be evicted for a
  * quota. */
 

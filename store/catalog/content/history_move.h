@@ -3,7 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* The history of a renamed repository: what its tags named before, and its deleted manifests.

@@ -5,7 +5,6 @@
 #include "base/digest.h"
 #include "store/catalog/table.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The time of each manifest's last pull, to the hour for remotes, to half a day for other

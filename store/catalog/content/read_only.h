@@ -6,7 +6,6 @@
 #include "store/catalog/command.h"
 #include "store/catalog/table.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Read-only mode: clients cannot change repositories that match a pattern, for example during a

@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "store/catalog/table.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Renaming repositories. One entry moves all records of a repository to its new name: tags, images,

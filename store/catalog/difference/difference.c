@@ -79,7 +79,7 @@ static bool is_first(json_t *seen, const struct undo_change *change)
     char key[TABLE_KEY_MAX + 1] = {(char)change->table};
     size_t n = json_object_size(seen);
 
-    _Static_assert(TABLE_N <= 256, "a table is one byte here");
+    static_assert(TABLE_N <= 256, "a table is one byte here");
     memcpy(key + 1, change->key.data, change->key.size);
     json_object_setn_new_nocheck(seen, key, change->key.size + 1, json_true());
     return json_object_size(seen) > n;

@@ -3,8 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 /* Parts of a difference from the audit records that a command wrote. That is how holds, approvals
  * and pipelines show, whose tables only promotion/ can read. */
 

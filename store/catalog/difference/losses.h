@@ -2,7 +2,6 @@
 #define STORE_CATALOG_DIFFERENCE_LOSSES_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* What a changed setting costs, beyond what its difference shows: content that will be deleted,
  * and permissions that are given or taken. Options, files and the web UI all get these sentences

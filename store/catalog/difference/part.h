@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* What one changed record adds to the change of an object. An object that people know may be stored
  * in several records: a robot is a user and its keys. */

@@ -5,7 +5,6 @@
 #include "store/catalog/table.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Parts of a difference from the tables of store/. They begin with what the audit trail shows of a
  * record, and take the words of the command line. */

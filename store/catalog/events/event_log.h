@@ -5,7 +5,6 @@
 #include "base/digest.h"
 #include "store/catalog/table.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The event log: what happened, in order, for those who react to it. Events are numbered from 1

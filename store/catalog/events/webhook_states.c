@@ -18,8 +18,8 @@
 
 #define RECORD_MAX ((WEBHOOK_SKIPPED_MAX + 1) * (WEBHOOK_ERROR_MAX + 64u))
 
-_Static_assert((size_t)WEBHOOKS_MAX *(RECORD_MAX + WEBHOOK_NAME_MAX + 8) < WEBHOOK_PROGRESS_SIZE,
-               "the progress of all webhooks fits in one command");
+static_assert((size_t)WEBHOOKS_MAX * (RECORD_MAX + WEBHOOK_NAME_MAX + 8) < WEBHOOK_PROGRESS_SIZE,
+              "the progress of all webhooks fits in one command");
 
 /* --- records ---------------------------------------------------------------------------------- */
 

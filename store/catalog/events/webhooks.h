@@ -6,7 +6,6 @@
 #include "store/catalog/events/webhook_states.h"
 #include "store/catalog/table.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

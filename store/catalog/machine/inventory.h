@@ -6,7 +6,6 @@
 #include "base/error.h"
 #include "store/catalog/backup/lineage.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The inventory of a state lists all content that a backup of it must have. A node sends it with

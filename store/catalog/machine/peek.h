@@ -3,7 +3,6 @@
 
 #include "base/error.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Looks into a node's catalog, for a command that runs beside the node or while it is stopped. It

@@ -8,7 +8,6 @@
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

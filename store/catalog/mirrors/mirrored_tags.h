@@ -3,8 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 /* An index of mirrored tags (store/catalog/mirrors/mirrored.h) by name, because evictions check
  * each image, and cannot read whole lists. Private to the catalog. */
 

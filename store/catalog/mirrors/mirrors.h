@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "store/catalog/table.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Scheduled mirrors: images of a remote that are fetched before anybody pulls them, and again when

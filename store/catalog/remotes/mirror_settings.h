@@ -7,7 +7,6 @@
 #include "store/catalog/remotes/remote_settings.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The settings of a scheduled mirror in the catalog, a JSON object. Times are in milliseconds;

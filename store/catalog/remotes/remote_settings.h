@@ -5,7 +5,6 @@
 #include "base/error.h"
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The settings of a remote in the catalog, a JSON object. Times are in milliseconds and sizes in

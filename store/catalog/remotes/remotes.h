@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "store/catalog/table.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Remotes: other registries whose images this cluster serves and keeps. A remote owns all

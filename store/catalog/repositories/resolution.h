@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "store/catalog/name.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Which repository does a client's name stand for? These replacements are made, in this order:

@@ -5,7 +5,6 @@
 #include "base/error.h"
 #include "store/catalog/table.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

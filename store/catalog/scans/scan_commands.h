@@ -7,7 +7,6 @@
 #include "store/catalog/content/content.h"
 #include "store/catalog/scans/scans.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

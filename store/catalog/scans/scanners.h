@@ -6,7 +6,6 @@
 #include "base/error.h"
 #include "store/catalog/table.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Scanners are accounts that pull images without using them. Their pulls are not recorded

@@ -7,7 +7,6 @@
 #include "base/pack.h"
 #include "store/catalog/table.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

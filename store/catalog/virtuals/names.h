@@ -3,8 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 /* Lists the names in a virtual repository. */
 
 struct catalog_txn;

@@ -6,7 +6,6 @@
 #include "store/catalog/name.h"
 #include "store/catalog/virtuals/virtuals.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/table.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,6 @@
 #ifndef TESTS_SIM_WORLD_BUCKET_H
 #define TESTS_SIM_WORLD_BUCKET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* A bucket, in one seed of eleven: the part of node/bucket, with the product's own rules about the

@@ -1,7 +1,6 @@
 #ifndef TESTS_SIM_WORLD_CHECKS_H
 #define TESTS_SIM_WORLD_CHECKS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -25,7 +24,8 @@ struct checks {
 };
 
 void checks_reset(struct checks *checks);
-void violation(const char *format, ...) __attribute__((format(printf, 1, 2)));
+[[gnu::format(printf, 1, 2)]]
+void violation(const char *format, ...);
 /* The host has applied an entry, or restored a snapshot. */
 void check_applied(struct host *host);
 /* A host stops itself: right only where a fault gave it a reason. */

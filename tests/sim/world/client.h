@@ -6,7 +6,6 @@
 #include "base/error.h"
 #include "store/catalog/command.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Clients, each of which does one operation after the other at hosts of its choice, asks again

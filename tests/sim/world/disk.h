@@ -1,7 +1,6 @@
 #ifndef TESTS_SIM_WORLD_DISK_H
 #define TESTS_SIM_WORLD_DISK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -1,7 +1,6 @@
 #ifndef TESTS_SIM_WORLD_ENGINE_H
 #define TESTS_SIM_WORLD_ENGINE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Virtual time, chance and threads of a simulated cluster. Everything that happens is an event in
@@ -43,6 +42,6 @@ void fiber_wake(const void *channel);
 /* The end of all threads of a host, wherever they are; from outside any fiber. */
 void fibers_drop(struct host *host);
 /* Never go on with the fiber that runs. */
-_Noreturn void fiber_vanish(void);
+[[noreturn]] void fiber_vanish(void);
 
 #endif

@@ -5,7 +5,6 @@
 #include "store/catalog/content/collection.h"
 #include "tests/sim/world/network.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Files of content on the disks of the hosts, and what each host does about them: the part of

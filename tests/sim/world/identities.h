@@ -3,8 +3,6 @@
 
 #include "base/bytes.h"
 
-#include <stdbool.h>
-
 /* The TLS identity of members (node/cluster/tls_identity.h): in some seeds hosts have real ones on
  * their disks, which the product's own code renews, and connect only if both sides accept the
  * other's in a real TLS handshake. In all other seeds everybody knows everybody. */

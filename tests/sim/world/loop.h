@@ -1,7 +1,6 @@
 #ifndef TESTS_SIM_WORLD_LOOP_H
 #define TESTS_SIM_WORLD_LOOP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

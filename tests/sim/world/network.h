@@ -1,7 +1,6 @@
 #ifndef TESTS_SIM_WORLD_NETWORK_H
 #define TESTS_SIM_WORLD_NETWORK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

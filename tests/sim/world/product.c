@@ -116,8 +116,8 @@ static void die(void *data, uint64_t life)
     }
 }
 
-_Noreturn void __wrap_fail_stop(const char *format, ...) __attribute__((format(printf, 1, 2)));
-_Noreturn void __wrap_fail_stop(const char *format, ...)
+[[gnu::format(printf, 1, 2)]] [[noreturn]] void __wrap_fail_stop(const char *format, ...);
+[[noreturn]] void __wrap_fail_stop(const char *format, ...)
 {
     struct host *host = host_current();
     char text[512];
@@ -137,8 +137,10 @@ _Noreturn void __wrap_fail_stop(const char *format, ...)
     fiber_vanish();
 }
 
-_Noreturn void __wrap_assert_failed(const char *kind, const char *text, const char *file, int line);
-_Noreturn void __wrap_assert_failed(const char *kind, const char *text, const char *file, int line)
+[[noreturn]] void __wrap_assert_failed(const char *kind, const char *text, const char *file,
+                                       int line);
+[[noreturn]] void __wrap_assert_failed(const char *kind, const char *text, const char *file,
+                                       int line)
 {
     fprintf(stderr, "%s:%d: %s does not hold: %s\n", file, line, kind, text);
     trace_print_last();
@@ -183,7 +185,8 @@ void trace_print_last(void)
     }
 }
 
-static void trace_add(const char *format, va_list args) __attribute__((format(printf, 1, 0)));
+[[gnu::format(printf, 1, 0)]]
+static void trace_add(const char *format, va_list args);
 static void trace_add(const char *format, va_list args)
 {
     char *line = trace.lines[trace.n++ % TRACE_LINES];
@@ -209,8 +212,8 @@ WRAPPED(int, log_enabled, enum log_level level)
     return level > LOG_LEVEL_DEBUG;
 }
 
-void __wrap_log_line(enum log_level level, const char *format, ...)
-    __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void __wrap_log_line(enum log_level level, const char *format, ...);
 void __wrap_log_line(enum log_level level, const char *format, ...)
 {
     const struct host *host = host_current();

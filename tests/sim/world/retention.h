@@ -1,7 +1,6 @@
 #ifndef TESTS_SIM_WORLD_RETENTION_H
 #define TESTS_SIM_WORLD_RETENTION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Retention, in one seed of seven: clients push builds, each under a tag of its own, a rule keeps

@@ -1,8 +1,6 @@
 #ifndef TESTS_SIM_WORLD_STAGES_H
 #define TESTS_SIM_WORLD_STAGES_H
 
-#include <stdbool.h>
-
 /* Names of stages, in one seed of thirteen: clients move a promotion-only stage among a few names,
  * at once or by a vote, and give the same names to virtual repositories, remotes and aliases, alone
  * or in bundles. In no state does one of these answer for a name of a stage. */

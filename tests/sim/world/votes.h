@@ -1,7 +1,6 @@
 #ifndef TESTS_SIM_WORLD_VOTES_H
 #define TESTS_SIM_WORLD_VOTES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Seeds in which the administrator gives and takes votes while the faults go on, and further faults

@@ -5,7 +5,6 @@
 #include "node/serve/routes.h"
 #include "tests/lib/test.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #define GET    (HTTP_GET_ | HTTP_HEAD_)

@@ -4,8 +4,6 @@
 #include "node/core/own_address.h"
 #include "tests/lib/test.h"
 
-#include <stdbool.h>
-
 /* Only a literal loopback address counts as local, so this name stands for another machine. */
 #define REMOTE_PEER "localhost:5200"
 

@@ -6,7 +6,6 @@
 #include "tests/lib/seeds.h"
 #include "tests/lib/test.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 struct line {

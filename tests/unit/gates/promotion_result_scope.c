@@ -68,8 +68,8 @@ struct answers {
         assert_int_equal(fixture_apply(&(world)->fixture, &command_), OK);                         \
     } while (0)
 
-__attribute__((format(printf, 2, 3))) static const char *format_name(char *out, const char *format,
-                                                                     ...)
+[[gnu::format(printf, 2, 3)]]
+static const char *format_name(char *out, const char *format, ...)
 {
     va_list arguments;
 

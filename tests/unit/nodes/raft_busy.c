@@ -131,7 +131,7 @@ static void proposed_cb(struct proposal *proposal, enum error error, uint64_t in
     }
 }
 
-static _Noreturn void run_member(void)
+[[noreturn]] static void run_member(void)
 {
     static const uint64_t number = 1;
     struct node *nodes[] = {&own_cluster->nodes[0], &own_cluster->nodes[1], &own_cluster->nodes[2]};

@@ -18,7 +18,8 @@ static struct {
     char away[128], challenge[128]; /* Answers that have the server's port. */
 } the;
 
-static void note(const char *format, ...) __attribute__((format(printf, 1, 2)));
+[[gnu::format(printf, 1, 2)]]
+static void note(const char *format, ...);
 static void note(const char *format, ...)
 {
     (void)format;

@@ -66,7 +66,7 @@ static const struct way {
     {stop, 0, "stopping: a record is malformed"},
 };
 
-static _Noreturn void run_child(const struct way *way, bool is_in_entry)
+[[noreturn]] static void run_child(const struct way *way, bool is_in_entry)
 {
     (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
     (void)setrlimit(RLIMIT_STACK, &(struct rlimit){1u << 20, 1u << 20});

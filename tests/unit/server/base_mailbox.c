@@ -3,8 +3,6 @@
 #include "base/mailbox.h"
 #include "tests/lib/test.h"
 
-#include <stdbool.h>
-
 #define THREADS 4u
 #define TASKS   20000u
 

@@ -70,7 +70,7 @@ static void blob_make(struct fixture *fixture, size_t size)
 
 static const char *sums_path(struct fixture *fixture)
 {
-    static _Thread_local char path[520];
+    static thread_local char path[520];
 
     snprintf(path, sizeof path, "%s.sums", fixture->path);
     return path;
