@@ -61,7 +61,7 @@ static bool parse_digits(const char *text, size_t n, int *out)
 /* "2026-12-24T18:00:00"; RFC 3339 allows lower case, and a space instead of the T. */
 static bool parse_date_time(const char *text, struct tm *out)
 {
-    *out = (struct tm){0};
+    *out = (struct tm){};
     return parse_digits(text, 4, &out->tm_year) && text[4] == '-' &&
            parse_digits(text + 5, 2, &out->tm_mon) && text[7] == '-' &&
            parse_digits(text + 8, 2, &out->tm_mday) &&

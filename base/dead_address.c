@@ -46,7 +46,7 @@ static struct entry *replace_oldest(const struct sockaddr *address)
     for (size_t i = 1; i < ENTRIES_MAX; i++) {
         oldest = entries[i].until_ms < oldest->until_ms ? &entries[i] : oldest;
     }
-    *oldest = (struct entry){0};
+    *oldest = (struct entry){};
     memcpy(&oldest->address, address, size_of(address));
     return oldest;
 }

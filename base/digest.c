@@ -54,7 +54,7 @@ enum error digest_parse(struct bytes text, struct digest *out)
     struct bytes name, rest;
     size_t i;
 
-    *out = (struct digest){0};
+    *out = (struct digest){};
     if (colon < 0) {
         return ERROR_INVALID;
     }
@@ -77,7 +77,7 @@ enum error digest_unpack(struct bytes packed, struct digest *out)
 {
     size_t i;
 
-    *out = (struct digest){0};
+    *out = (struct digest){};
     for (i = 0; i < sizeof algorithms / sizeof algorithms[0]; i++) {
         if (packed.size == algorithms[i].size + 1u &&
             packed.data[0] == (uint8_t)algorithms[i].algorithm) {
@@ -145,7 +145,7 @@ union context {
     SHA512_CTX sha512;
 };
 
-static_assert(sizeof((struct hasher){0}.context) == sizeof(union context), "it holds the context");
+static_assert(sizeof((struct hasher){}.context) == sizeof(union context), "it holds the context");
 
 void hasher_init(struct hasher *hasher, enum digest_algorithm algorithm)
 {

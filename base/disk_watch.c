@@ -63,7 +63,7 @@ static int failure_of(ssize_t transferred)
 
 static int write_and_read(int fd, uint64_t mark)
 {
-    uint8_t written[BLOCK_SIZE] = {0}, found[BLOCK_SIZE];
+    uint8_t written[BLOCK_SIZE] = {}, found[BLOCK_SIZE];
     int failure;
 
     memcpy(written, &mark, sizeof mark);

@@ -291,7 +291,7 @@ void unpack_digest(struct unpacker *in, struct digest *out)
 {
     struct bytes packed;
 
-    *out = (struct digest){0};
+    *out = (struct digest){};
     if (unpack_nil(in)) {
         return;
     }

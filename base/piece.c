@@ -64,7 +64,7 @@ void piece_release(struct piece *piece)
 
 void piece_queue_init(struct piece_queue *queue)
 {
-    *queue = (struct piece_queue){0};
+    *queue = (struct piece_queue){};
     list_init(&queue->items);
 }
 

@@ -653,7 +653,7 @@ void cli_reply_release(struct cli_reply *reply)
 {
     json_decref(reply->body);
     free(reply->text);
-    *reply = (struct cli_reply){0};
+    *reply = (struct cli_reply){};
 }
 
 int cli_show(const struct cli_client *client, const struct cli_call *call,

@@ -112,7 +112,7 @@ static int wait_for(const struct cli_client *client, struct cli_call call)
 static const struct cli_option options[] = {
     CLI_OPTION("--config", given.config),   CLI_OPTION("--server", given.server),
     CLI_OPTION("--ca-file", given.ca_file), CLI_DURATION_OPTION("--wait", given.wait),
-    CLI_OPTION("--safe", given.safe),       {0},
+    CLI_OPTION("--safe", given.safe),       {},
 };
 
 static int run_health(const struct cli_args *args)
@@ -122,7 +122,7 @@ static int run_health(const struct cli_args *args)
                             .path = given.safe ? "/readyz?safe=true" : "/readyz",
                             .text_type = "text/plain",
                             .timeout_ms = TIMEOUT_MS};
-    struct cli_reply reply = {0};
+    struct cli_reply reply = {};
     struct reason why = {""};
     char url[LOCAL_URL_MAX];
     int code;
@@ -160,5 +160,5 @@ static int run_health(const struct cli_args *args)
 const struct cli_command cli_health_commands[] = {
     {"health", CLI_KEPT, "check whether a node is ready", usage,
      CLI_ACTION(run_health, CLI_NONE("health"), options, .is_standalone = true)},
-    {0},
+    {},
 };

@@ -80,7 +80,7 @@ static enum error check_unused(const struct installed *node, const struct data_s
     /* A node that was stopped while it replayed its log may have blobs that its catalog does not
      * list yet. */
     bool has_blobs = data_path_has_files(directory, "blobs");
-    struct catalog_peek counts = {0};
+    struct catalog_peek counts = {};
     enum error error;
 
     PRE(data_state_has_member(data_state));

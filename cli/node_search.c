@@ -129,7 +129,7 @@ static const char *ask_in_turn(struct search *search, const json_t *urls)
 
     for (size_t i = 0, next = 0; i < json_array_size(urls); i++) {
         for (size_t k = 1; i == 1 && k < json_array_size(urls); k++) { /* All at once. */
-            look_up(json_string_value(json_array_get(urls, k)), false, &(struct resolved){0});
+            look_up(json_string_value(json_array_get(urls, k)), false, &(struct resolved){});
         }
         add_addresses(search, json_string_value(json_array_get(urls, i)));
         if (json_array_size(urls) == 1 && search->n == 1) {

@@ -17,14 +17,14 @@
 /* The start of a command. Unknown options, missing values and repeated options are errors. */
 
 static struct cli_client client; /* All actions that are not standalone use this client. */
-static const struct cli_option common_options[] = {CLI_CLIENT_OPTIONS(client), {0}};
+static const struct cli_option common_options[] = {CLI_CLIENT_OPTIONS(client), {}};
 
 static struct cli_args started;
 static const struct cli_option change_options[] = {
     CLI_OPTION("--dry-run", started.is_dry_run),
     CLI_OPTION("--yes", started.is_sure),
     CLI_OPTION("-y", started.is_sure),
-    {0},
+    {},
 };
 
 const struct cli_option *cli_option_find(const struct cli_action *action, const char *argument)

@@ -21,7 +21,7 @@ const struct cli_option cli_output_options[] = {
     CLI_OPTION("-o", given.format),
     CLI_OPTION("--quiet", given.is_quiet),
     CLI_OPTION("-q", given.is_quiet),
-    {0},
+    {},
 };
 
 static bool is_format(const char *format)

@@ -10,10 +10,10 @@
 #define QUANTITY_TEXT_MAX 56
 
 /* Texts in storage that lasts until the end of the enclosing block. */
-#define CLI_SIZE(bytes)   quantity_size(bytes, (char[QUANTITY_TEXT_MAX]){0})
-#define CLI_TIME(wall_ms) quantity_time(wall_ms, (char[QUANTITY_TEXT_MAX]){0})
-#define CLI_AGE(wall_ms)  quantity_age(wall_ms, (char[QUANTITY_TEXT_MAX]){0})
-#define CLI_DURATION(ms)  quantity_duration(ms, (char[QUANTITY_TEXT_MAX]){0})
+#define CLI_SIZE(bytes)   quantity_size(bytes, (char[QUANTITY_TEXT_MAX]){})
+#define CLI_TIME(wall_ms) quantity_time(wall_ms, (char[QUANTITY_TEXT_MAX]){})
+#define CLI_AGE(wall_ms)  quantity_age(wall_ms, (char[QUANTITY_TEXT_MAX]){})
+#define CLI_DURATION(ms)  quantity_duration(ms, (char[QUANTITY_TEXT_MAX]){})
 
 /* Each returns text. The time 0 is unknown, and gives "-". */
 

@@ -161,7 +161,7 @@ static const struct cli_option options[] = {
     CLI_OPTION("--listen", given.listen),   CLI_OPTION("--advertise", given.advertise),
     CLI_OPTION("--workers", given.workers), CLI_OPTION("--log-level", given.log_level),
     CLI_OPTION("--open", given.open),       CLI_OPTION("--init", given.init),
-    CLI_OPTION("--check", given.check),     {0},
+    CLI_OPTION("--check", given.check),     {},
 };
 
 static int run_serve(const struct cli_args *args)
@@ -190,5 +190,5 @@ const struct cli_command cli_serve_commands[] = {
     {"serve", CLI_KEPT, "run a registry node, by default on 127.0.0.1:5000", usage,
      CLI_ACTION(run_serve, CLI_NONE("serve"), options, .is_standalone = true,
                 .has_no_results = true)},
-    {0},
+    {},
 };

@@ -54,7 +54,7 @@ static void release(struct cli_table *table)
         free(table->cells[i]);
     }
     free(table->cells);
-    *table = (struct cli_table){0};
+    *table = (struct cli_table){};
 }
 
 /* --- at a terminal ---------------------------------------------------------------------------- */
@@ -146,7 +146,7 @@ static enum column_priority priority_of(const char *heading)
 static bool choose_columns(const struct cli_table *table, size_t rows, size_t width,
                            bool *is_hidden)
 {
-    enum column_priority priorities[CLI_COLUMNS_MAX] = {0};
+    enum column_priority priorities[CLI_COLUMNS_MAX] = {};
     bool hides_major = false;
 
     for (size_t i = 0; i < table->columns; i++) {
@@ -165,7 +165,7 @@ static const char *fit_to_width(struct cli_table *table, size_t rows, size_t wid
 {
     /* These describe the last table with headings, for its further pages. */
     static bool is_hidden[CLI_COLUMNS_MAX], is_too_wide;
-    bool is_shortened[CLI_COLUMNS_MAX] = {0};
+    bool is_shortened[CLI_COLUMNS_MAX] = {};
     const char *note = NULL;
 
     is_too_wide = (is_too_wide && !table->has_headings) ||
@@ -281,7 +281,7 @@ void cli_table_row(struct cli_table *table, const struct cli_column *columns, co
 
 void cli_table_list(const struct cli_column *columns, const json_t *list)
 {
-    struct cli_column present[CLI_COLUMNS_MAX + 1] = {0};
+    struct cli_column present[CLI_COLUMNS_MAX + 1] = {};
     struct cli_table table;
 
     for (size_t i = 0, n = 0; columns[i].heading != NULL; i++) {

@@ -159,7 +159,7 @@ static void print_cells(FILE *out, const struct column *columns, struct bytes *c
 
 void table_layout_print(FILE *out, char *const *cells, size_t rows, size_t columns, size_t width)
 {
-    struct column layout[CLI_COLUMNS_MAX] = {0};
+    struct column layout[CLI_COLUMNS_MAX] = {};
 
     PRE(columns > 0 && columns <= CLI_COLUMNS_MAX);
     measure_all(layout, columns, cells, rows, width);

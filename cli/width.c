@@ -16,7 +16,7 @@ static void open_locale(void)
 static size_t first_width(struct bytes text, size_t *size)
 {
     static uv_once_t once = UV_ONCE_INIT;
-    mbstate_t state = {0};
+    mbstate_t state = {};
     locale_t before;
     wchar_t character;
     int width = 1;

@@ -65,7 +65,7 @@ struct guard_hidden guard_configuration_hide(struct guard *guard,
 
     if (hidden.uncommitted == 0 || guard_entry_at(raft, hidden.committed) != NULL ||
         !cuts_at_or_below(raft, request, hidden.uncommitted)) {
-        return (struct guard_hidden){0};
+        return (struct guard_hidden){};
     }
     raft->configuration_index = hidden.uncommitted;
     raft->configuration_uncommitted_index = 0;

@@ -19,7 +19,7 @@ static void put_cb(struct raft_io_snapshot_put *request, int status)
     }
     CHECK(raft->fsm->snapshot_finalize(raft->fsm, &pending->bufs, &pending->n_bufs) == 0);
     /* The configuration was only borrowed, and the term 0 says that no snapshot is under way. */
-    *pending = (struct raft_snapshot){0};
+    *pending = (struct raft_snapshot){};
     request->data = NULL;
 }
 

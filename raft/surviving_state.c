@@ -98,7 +98,7 @@ static enum error restore(struct reading *reading, const char *path, uint64_t in
 static enum error try_snapshot(struct reading *reading, const struct snapshot_name *name,
                                struct reason *why)
 {
-    struct snapshot_about about = {0};
+    struct snapshot_about about = {};
     char path[PATH_MAX];
     enum error error;
 
@@ -376,7 +376,7 @@ enum error surviving_state_apply(const struct surviving_state_options *options,
     enum error error;
 
     PRE(!is_given_up(&reading, applied(&reading)));
-    *out = (struct surviving_state){0};
+    *out = (struct surviving_state){};
     if (strlen(options->directory) > PATH_MAX - 128) {
         return fail(why, ERROR_INVALID, "path %s is too long", options->directory);
     }

@@ -14,7 +14,7 @@ static bool decode(const char *text, size_t n, char *out, size_t size)
     size_t used = 0;
 
     for (size_t i = 0; i < n; i++) {
-        char digits[2] = {0};
+        char digits[2] = {};
         uint8_t byte = 0;
 
         if (text[i] == '%' && i + 2 < n) {

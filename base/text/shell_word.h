@@ -6,7 +6,7 @@
 #define SHELL_WORD_MAX 1024 /* Bytes, including the NUL. */
 
 /* The result lasts until the end of the enclosing block. */
-#define SHELL_WORD(text) shell_word(text, (char[SHELL_WORD_MAX]){0})
+#define SHELL_WORD(text) shell_word(text, (char[SHELL_WORD_MAX]){})
 
 /* Returns text as one word for sh, bash and zsh: text itself if it needs no quotes, otherwise out.
  * If the quoted text does not fit, returns the placeholder "PATH", because a part of a path could

@@ -112,7 +112,7 @@ static bool read_rule(const char *at, struct time_zone *out)
 
 enum error time_zone_parse(const char *rule, struct time_zone *out, struct reason *why)
 {
-    *out = (struct time_zone){0};
+    *out = (struct time_zone){};
     if (strlen(rule) > TIME_ZONE_RULE_MAX || !read_rule(rule, out)) {
         return fail(
             why, ERROR_INVALID,

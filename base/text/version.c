@@ -277,7 +277,7 @@ static bool parse(struct bytes tag, bool has_counters, struct version *out)
     struct bytes text = after(tag, has_v);
     size_t used;
 
-    *out = (struct version){0};
+    *out = (struct version){};
     used = parse_numbers(text, out);
     if (used == 0 || span(text, is_digit) > FIRST_DIGITS_MAX ||
         span(text, is_tag_character) < text.size || text.data[used - 1] == '.') {
@@ -341,7 +341,7 @@ bool version_parse_as(enum version_scheme scheme, struct bytes tag, struct versi
 {
     size_t used;
 
-    *out = (struct version){0};
+    *out = (struct version){};
     if (scheme == VERSION_SEMVER && bytes_starts_with(tag, BYTES_LITERAL("v"))) {
         tag = after(tag, 1);
     }
@@ -370,7 +370,7 @@ bool version_parse_chart(struct bytes tag, struct version *out)
     struct bytes text = after(tag, bytes_starts_with(tag, BYTES_LITERAL("v")));
     size_t used;
 
-    *out = (struct version){0};
+    *out = (struct version){};
     used = parse_numbers(text, out);
     return used > 0 && out->n <= 3 && parse_semver_rest(after(text, used), out) &&
            !has_padded_number(out->identifiers);

@@ -138,7 +138,7 @@ static int run_deny(const struct cli_args *args)
     return change_grants(args, "deny");
 }
 
-static const struct cli_option revoke_options[] = {CLI_OPTION("--deny", given.is_deny), {0}};
+static const struct cli_option revoke_options[] = {CLI_OPTION("--deny", given.is_deny), {}};
 
 const struct cli_command cli_access_commands[] = {
     {"access list", CLI_KEPT, "list permissions and where they come from",
@@ -186,5 +186,5 @@ const struct cli_command cli_access_commands[] = {
      "Example:\n"
      "  caisson access deny alice 'push:dev/secret/**'\n",
      CLI_ACTION(run_deny, SUBJECT_AND_GRANTS, .changes = true)},
-    {0},
+    {},
 };

@@ -37,7 +37,7 @@ static const struct edit_member members[] = {
     {"tls", "tls", &given.tls, EDIT_YES_NO},
     {"directory-ca-file", "ca", &given.ca_file, EDIT_FILE},
     {.key = "url"},
-    {0},
+    {},
 };
 
 /* --- the setting ------------------------------------------------------------------------------ */
@@ -139,7 +139,7 @@ static void print_directory(const json_t *directory)
         {"User filter", "user_filter"},
         {"Recheck", "recheck"},
         {"Offline", "offline"},
-        {0},
+        {},
     };
 
     cli_fields_print(rows, directory);
@@ -193,7 +193,7 @@ static const char create_usage[] =
     "      --search-user svc-caisson@example.com\n";
 
 static const struct cli_option create_options[] = {
-    CLI_OPTION("--url", given.urls.added), OPTIONS, {0}};
+    CLI_OPTION("--url", given.urls.added), OPTIONS, {}};
 
 static int run_create(const struct cli_args *args)
 {
@@ -220,7 +220,7 @@ static const struct cli_option update_options[] = {
     EDIT_UNSET_OPTION,
     CLI_OPTION("--search-password", given.asks_password),
     OPTIONS,
-    {0},
+    {},
 };
 
 /* Replace the name of a file by the file's content, under another key. False: after a message. */
@@ -265,7 +265,7 @@ static void print_directories(const json_t *body)
         {"STATE", "state", state_cell},
         {"SERVERS", "url", .absent = "-"},
         {"SEARCHES AS", "user", .absent = "-", .is_minor = true, .at_terminal = "SEARCH USER"},
-        {0},
+        {},
     };
 
     cli_table_list(columns, json_object_get(body, "directories"));
@@ -308,5 +308,5 @@ const struct cli_command cli_directory_commands[] = {
         CHANGE(run_put, {1, 1, "specify one file"})),
     CLI_OLD_SPELLING("directory remove", "directory delete", "",
                      CHANGE(cli_setting_delete, ONE_DIRECTORY)),
-    {0},
+    {},
 };

@@ -59,7 +59,7 @@ static void print_handled(const json_t *handled)
         {"MS", "ms", cli_cell_number, .is_minor = true},
         {"REQUEST", .cell = request_cell},
         {"BECAUSE", "because", .absent = "-", .at_terminal = "REASON"},
-        {0},
+        {},
     };
 
     if (json_array_size(handled) > 0) {
@@ -138,7 +138,7 @@ static int run_why(const struct cli_args *args)
                : CLI_USAGE;
 }
 
-static const struct cli_option explain_options[] = {CLI_OPTION("--request", given.request), {0}};
+static const struct cli_option explain_options[] = {CLI_OPTION("--request", given.request), {}};
 
 static int run_explain(const struct cli_args *args)
 {
@@ -176,5 +176,5 @@ const struct cli_command cli_explain_commands[] = {
         CLI_ACTION(run_explain,
                    {0, 3, "specify a user, an action and a repository, or only --request ID"},
                    explain_options)),
-    {0},
+    {},
 };

@@ -54,7 +54,7 @@ static int prepare_group(struct setting_call *call)
 static void print_old_grants(const json_t *list, const char *heading)
 {
     const struct cli_column columns[] = {
-        {heading, "actions", cli_cell_words}, {"WHERE", "repositories", .absent = "?"}, {0}};
+        {heading, "actions", cli_cell_words}, {"WHERE", "repositories", .absent = "?"}, {}};
 
     printf("\n");
     cli_table_list(columns, list);
@@ -87,7 +87,7 @@ static void print_group(const json_t *group)
         {"All of", "outside", cli_cell_list},
         {"Grants", "bindings", cli_cell_grants, .blank = "none"},
         {"Refusals", "deny", cli_cell_grants},
-        {0},
+        {},
     };
 
     if (cli_prints_as_released() && !cli_is_quiet()) {
@@ -122,9 +122,9 @@ static const char create_usage[] =
     CLI_OPTION("--member", given.members.all), CLI_OPTION("--grant", given.grants.all),            \
         CLI_OPTION("--directory", given.outside.all), CLI_OPTION("--claim", given.outside.all)
 
-static const struct cli_option create_options[] = {CREATE_OPTIONS, {0}};
+static const struct cli_option create_options[] = {CREATE_OPTIONS, {}};
 static const struct cli_option put_options[] = {
-    CREATE_OPTIONS, EDIT_LIST_OPTIONS("member", given.members), {0}};
+    CREATE_OPTIONS, EDIT_LIST_OPTIONS("member", given.members), {}};
 
 static const char update_usage[] =
     "Usage: caisson group update NAME [OPTIONS]\n"
@@ -148,7 +148,7 @@ static const struct cli_option update_options[] = {
     EDIT_LIST_OPTIONS("grant", given.grants),
     EDIT_LIST_OPTIONS("directory", given.outside),
     EDIT_LIST_OPTIONS("claim", given.outside),
-    {0},
+    {},
 };
 
 /* The members from a directory or an issuer are known only after they have logged in. */
@@ -183,7 +183,7 @@ static void print_groups(const json_t *body)
         {"GROUP", "name", .absent = "?"},
         {"MEMBERS", NULL, members_cell},
         {"GRANTS", NULL, grants_cell},
-        {0},
+        {},
     };
 
     cli_table_list(columns, json_object_get(body, "groups"));
@@ -224,5 +224,5 @@ const struct cli_command cli_group_commands[] = {
                      CLI_SETTING(put, group_setting, ONE_GROUP, put_options)),
     CLI_OLD_SPELLING("group remove", "group delete", "",
                      CLI_SETTING(delete, group_setting, ONE_GROUP)),
-    {0},
+    {},
 };

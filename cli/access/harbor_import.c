@@ -83,7 +83,7 @@ static int ask(const struct cli_client *client, const char *method, const char *
                long *status, char **secret)
 {
     const struct cli_call call = {.method = method, .path = path, .body = body};
-    struct cli_reply reply = {0};
+    struct cli_reply reply = {};
     int code = cli_request(client, &call, &reply);
     const char *key = json_member_string(reply.body, "key");
 

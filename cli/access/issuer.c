@@ -38,7 +38,7 @@ static const struct edit_member members[] = {
     {"issuer-ca-file", "ca", &given.ca_file, EDIT_FILE},
     {"jwks-file", "jwks", &given.keys_file, EDIT_FILE},
     {"certificate-ca-file", "certificate_ca", &given.authority_file, EDIT_FILE},
-    {0},
+    {},
 };
 
 /* --- the setting ------------------------------------------------------------------------------ */
@@ -119,7 +119,7 @@ static void print_issuer(const json_t *issuer)
         {"Keys from a file", "jwks", own_cell},
         {"Keys changed", "fetched", cli_cell_time, .absent = ""},
         {"Problem", "problem"},
-        {0},
+        {},
     };
 
     cli_fields_print(rows, issuer);
@@ -196,8 +196,8 @@ static const char update_usage[] =
         CLI_OPTION("--jwks-file", given.keys_file), CLI_OPTION("--issuer-ca-file", given.ca_file), \
         CLI_OPTION("--certificate-ca-file", given.authority_file)
 
-static const struct cli_option options[] = {OPTIONS, {0}};
-static const struct cli_option update_options[] = {OPTIONS, EDIT_UNSET_OPTION, {0}};
+static const struct cli_option options[] = {OPTIONS, {}};
+static const struct cli_option update_options[] = {OPTIONS, EDIT_UNSET_OPTION, {}};
 
 /* The issuer is stored either way; fail if its keys could not be fetched. code: of the change. */
 static int check_keys(const struct cli_args *args, int code)
@@ -267,7 +267,7 @@ static void print_issuers(const json_t *body)
         {"CLIENT", .cell = client_cell, .is_minor = true},
         {"KEYS", "keys", cli_cell_number},
         {"PROBLEM", "problem"},
-        {0},
+        {},
     };
 
     cli_table_list(columns, json_object_get(body, "issuers"));
@@ -306,5 +306,5 @@ const struct cli_command cli_issuer_commands[] = {
      CHANGE(cli_setting_delete, NULL)},
     CLI_OLD_SPELLING("issuer put", "issuer create", "", CHANGE(run_put, options)),
     CLI_OLD_SPELLING("issuer remove", "issuer delete", "", CHANGE(cli_setting_delete, NULL)),
-    {0},
+    {},
 };

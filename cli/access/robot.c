@@ -68,14 +68,14 @@ static void print_robot(const json_t *robot)
         {"Refusals", "deny", cli_cell_grants},
         {"Inherited grants", "grants", cli_cell_grants, "inherited"},
         {"Inherited refusals", "deny", cli_cell_grants, "inherited"},
-        {0},
+        {},
     };
     static const struct cli_column keys[] = {
         {"KEY", NULL, key_cell},
         {"MADE", "made", cli_cell_time, .at_terminal = "CREATED"},
         {"ENDS", "expires", cli_cell_time, .at_terminal = "EXPIRES"},
         {"VALID", NULL, cli_cell_valid},
-        {0},
+        {},
     };
 
     cli_fields_print(fields, robot);
@@ -107,13 +107,13 @@ static const struct cli_option create_options[] = {
     CLI_OPTION("--grant", given.grants),
     CLI_OPTION("--person", given.person),
     CLI_DURATION_OPTION("--for", given.life),
-    {0},
+    {},
 };
 static const struct cli_option add_options[] = {
     CLI_OPTION("--grant", given.grants),
     CLI_OPTION("--person", given.person),
     CLI_OPTION("--expires", given.life),
-    {0},
+    {},
 };
 
 static int run_create(const struct cli_args *args)
@@ -142,7 +142,7 @@ static const struct cli_option update_options[] = {
     CLI_OPTION("--add-grant", given.more),
     CLI_OPTION("--remove-grant", given.less),
     CLI_OPTION("--person", given.person),
-    {0},
+    {},
 };
 
 static const char rotate_usage[] =
@@ -163,7 +163,7 @@ static const struct cli_option rotate_options[] = {
     CLI_DURATION_OPTION("--overlap", given.overlap),
     CLI_DURATION_OPTION("--for", given.life),
     CLI_OLD_OPTION("--expires", given.life),
-    {0},
+    {},
 };
 
 static int run_rotate(const struct cli_args *args)
@@ -243,5 +243,5 @@ const struct cli_command cli_robot_commands[] = {
      CLI_ACTION(run_rotate, ONE_ROBOT, rotate_options, .changes = true)},
     CLI_OLD_SPELLING("robot add", "robot create", "", CHANGE(run_create, add_options)),
     CLI_OLD_SPELLING("robot remove", "robot delete", "", CHANGE(cli_setting_delete, NULL)),
-    {0},
+    {},
 };

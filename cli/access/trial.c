@@ -36,7 +36,7 @@ static void print_steps(const json_t *trial)
         {"STEP", "step"},
         {"TIME", "ms", time_cell},
         {"RESULT", "result"},
-        {0},
+        {},
     };
     const json_t *group;
     size_t i;
@@ -214,7 +214,7 @@ static int test_directory(const struct cli_args *args)
 
 static const struct cli_option test_options[] = {
     CLI_OPTION("--token-file", given.token_file),
-    {0},
+    {},
 };
 
 static int test_either(const struct cli_args *args)
@@ -260,5 +260,5 @@ const struct cli_command cli_trial_commands[] = {
             test_either,
             {1, 2, "specify a directory and a user in that directory, or an issuer", cli_is_name},
             test_options)),
-    {0},
+    {},
 };

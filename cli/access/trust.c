@@ -33,7 +33,7 @@ static const struct edit_member members[] = {
     {"person-claim", "person_claim", &given.person_claim},
     {.key = "bindings"},
     {.key = "deny"},
-    {0},
+    {},
 };
 
 /* --- the setting ------------------------------------------------------------------------------ */
@@ -137,7 +137,7 @@ static void print_rule(const json_t *rule)
         {"Keys last", "expires"},
         {"Person", "person"},
         {"Person claim", "person_claim"},
-        {0},
+        {},
     };
 
     cli_fields_print(rows, rule);
@@ -190,14 +190,14 @@ static const struct cli_option create_options[] = {
     CLI_OPTION("--claim", given.claims),
     CLI_OPTION("--grant", given.grants),
     CLI_DURATION_OPTION("--for", given.life),
-    {0},
+    {},
 };
 static const struct cli_option add_options[] = {
     RULE_OPTIONS,
     CLI_OPTION("--claim", given.claims),
     CLI_OPTION("--grant", given.grants),
     CLI_OPTION("--expires", given.life),
-    {0},
+    {},
 };
 
 static int run_create(const struct cli_args *args)
@@ -234,7 +234,7 @@ static const struct cli_option update_options[] = {
     CLI_OPTION("--remove-grant", given.less),
     CLI_DURATION_OPTION("--for", given.life),
     EDIT_UNSET_OPTION,
-    {0},
+    {},
 };
 
 /* --- list ------------------------------------------------------------------------------------- */
@@ -389,5 +389,5 @@ const struct cli_command cli_trust_commands[] = {
                 {1, 1, "specify one file with a token or certificate, or - for standard input"})},
     CLI_OLD_SPELLING("trust add", "trust create", "", CHANGE(run_create, add_options)),
     CLI_OLD_SPELLING("trust remove", "trust delete", "", CHANGE(cli_setting_delete, NULL)),
-    {0},
+    {},
 };

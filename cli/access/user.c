@@ -94,7 +94,7 @@ static int read_user(const struct setting_call *call, json_t *body)
 
 static int prepare_user(struct setting_call *call)
 {
-    static const struct edit_member members[] = {{"person", "person", &given.person}, {0}};
+    static const struct edit_member members[] = {{"person", "person", &given.person}, {}};
     struct cli_change *change = &call->change;
 
     cli_path(call->path, USERS "/%s", CLI_ENCODED(call->name));
@@ -130,7 +130,7 @@ static void print_user(const json_t *user)
         {"Refusals", "deny", cli_cell_grants},
         {"Inherited grants", "grants", cli_cell_grants, "inherited"},
         {"Inherited refusals", "deny", cli_cell_grants, "inherited"},
-        {0},
+        {},
     };
 
     cli_fields_print(fields, user);
@@ -226,7 +226,7 @@ static const struct cli_option create_options[] = {
     CLI_OPTION("--grant", given.grants),
     CLI_OPTION("--new-password-file", given.password_file),
     CLI_OPTION("--person", given.person),
-    {0},
+    {},
 };
 
 static const char update_usage[] =
@@ -253,7 +253,7 @@ static const struct cli_option update_options[] = {
     CLI_OPTION("--new-password-file", given.password_file),
     CLI_OPTION("--person", given.person),
     EDIT_UNSET_OPTION,
-    {0},
+    {},
 };
 
 static int run_show(const struct cli_args *args)
@@ -394,5 +394,5 @@ const struct cli_command cli_user_commands[] = {
     CLI_OLD_SPELLING("user add", "user create", "", CHANGE(run_put, create_options)),
     CLI_OLD_SPELLING("user passwd", "user update", "", CHANGE(run_passwd, create_options)),
     CLI_OLD_SPELLING("user remove", "user delete", "", CHANGE(run_delete, create_options)),
-    {0},
+    {},
 };

@@ -217,7 +217,7 @@ static const struct cli_option options[] = {
     CLI_OPTION("--from", given.harbor.from.location),
     CLI_OPTION("--repositories", given.harbor.only),
     IMPORT_SOURCE_OPTIONS(given.harbor),
-    {0},
+    {},
 };
 
 static int run_harbor(const struct cli_args *args)
@@ -268,5 +268,5 @@ const struct cli_command cli_user_import_commands[] = {
      CLI_ACTION(run_import,
                 {0, 0, "specify a file with --htpasswd FILE, or a Harbor registry with --from URL"},
                 options, .changes = true)},
-    {0},
+    {},
 };

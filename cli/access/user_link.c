@@ -17,13 +17,13 @@ static const struct cli_option link_options[] = {
     CLI_OPTION("--directory", given.directory),
     CLI_OPTION("--issuer", given.issuer),
     CLI_OPTION("--id", given.id),
-    {0},
+    {},
 };
 static const struct cli_option unlink_options[] = {
     CLI_OPTION("--directory", given.directory),
     CLI_OPTION("--issuer", given.issuer),
     CLI_OLD_OPTION("--id", given.id),
-    {0},
+    {},
 };
 
 /* The directory or the issuer, with the link's path; NULL after a message. */
@@ -104,5 +104,5 @@ const struct cli_command cli_user_link_commands[] = {
      "Example:\n"
      "  caisson user unlink alice --directory corp\n",
      CLI_ACTION(run_unlink, ONE_USER, unlink_options, .changes = true)},
-    {0},
+    {},
 };

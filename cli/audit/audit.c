@@ -274,7 +274,7 @@ static const struct cli_column list_columns[] = {
     {"ACTION", "action", .is_minor = true},
     {"OBJECT", "object", .is_minor = true},
     {"CHANGE", NULL, change_cell},
-    {0},
+    {},
 };
 
 static const struct cli_column released_columns[] = {
@@ -284,7 +284,7 @@ static const struct cli_column released_columns[] = {
     {"ACTION", "action"},
     {"OBJECT", "object"},
     {"BEFORE -> AFTER", NULL, change_cell, .at_terminal = "CHANGE", .old_cell = old_change_cell},
-    {0},
+    {},
 };
 
 void cli_audit_print(const json_t *entries)
@@ -438,7 +438,7 @@ static const struct cli_option options[] = {
     CLI_OPTION("--from", given.filters[FROM]),
     CLI_OPTION("--action", given.filters[ACTION]),
     CLI_OPTION("--object", given.filters[OBJECT]),
-    {0},
+    {},
 };
 
 static int run_list(const struct cli_args *args)
@@ -520,7 +520,7 @@ static int run_show(const struct cli_args *args)
         {"Before", "before", words_cell},
         {"After", "after", words_cell},
         {"Details", "details", words_cell},
-        {0},
+        {},
     };
     const json_t *entry;
     json_t *page;
@@ -579,5 +579,5 @@ const struct cli_command cli_audit_commands[] = {
      "  caisson audit show 42\n",
      CLI_ACTION(run_show, {1, 1, "specify one entry by its number in `caisson audit list`"})},
     CLI_OLD_SPELLING("audit", "audit list", "", &list_action),
-    {0},
+    {},
 };

@@ -67,7 +67,7 @@ void contents_of(struct catalog *catalog, enum contents_scope scope, struct cont
 {
     struct catalog_txn txn;
 
-    *out = (struct contents){0};
+    *out = (struct contents){};
     catalog_read(catalog, &txn);
     inventory_list(&txn, gather_item, &(struct gathering){scope, out});
     catalog_read_end(&txn);
@@ -81,7 +81,7 @@ enum error contents_of_inventory(struct bytes text, enum contents_scope scope,
     enum error error;
 
     PRE(scope != CONTENTS_FOR_DISKS);
-    *out = (struct contents){0};
+    *out = (struct contents){};
     error = inventory_read(text, head, gather_item, &(struct gathering){scope, out}, why);
     sort(out);
     return error;
@@ -90,7 +90,7 @@ enum error contents_of_inventory(struct bytes text, enum contents_scope scope,
 void contents_release(struct contents *contents)
 {
     free(contents->items);
-    *contents = (struct contents){0};
+    *contents = (struct contents){};
 }
 
 const struct content_item *contents_find(const struct contents *contents,

@@ -146,7 +146,7 @@ static enum error take_list(void *data, int fd, struct reason *why)
 static void warn_of_loss(const struct creation *creation)
 {
     const struct restore_point *previous = &creation->earlier.items[0];
-    struct digest_set listed = {0}, missing = {0};
+    struct digest_set listed = {}, missing = {};
     struct backup_store_batch batch;
     struct reason ignored;
     size_t n = 0;
@@ -462,7 +462,7 @@ static void count_arrived(void *data, const char *path, uint64_t size)
 static enum error check_arrival(struct creation *creation, struct reason *why)
 {
     const struct contents *contents = &creation->inventory.contents;
-    struct digest_set missing = {0};
+    struct digest_set missing = {};
     size_t n_lacking = 0, n_bad;
     uint64_t bytes;
     size_t *lacking = memory_zero((contents->n + 1) * sizeof *lacking);
@@ -662,7 +662,7 @@ static const struct cli_option options[] = {
     CLI_OPTION("--keep", given.keep),
     CLI_OPTION("--rate", given.rate_text),
     CLI_OPTION("--without-bucket", given.is_without_bucket),
-    {0},
+    {},
 };
 
 static int run_create(const struct cli_args *args)
@@ -707,5 +707,5 @@ static int run_create(const struct cli_args *args)
 const struct cli_command cli_backup_commands[] = {
     {"backup create", CLI_KEPT, "create an incremental backup of a running cluster", create_usage,
      CLI_ACTION(run_create, {0, 1, "specify one backup location"}, options, .changes = true)},
-    {0},
+    {},
 };

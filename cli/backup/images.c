@@ -150,10 +150,10 @@ static int copy_images(const struct job *job, const struct copy_options *options
 {
     struct source *source = options->source;
     struct target *target = options->target;
-    struct copy_result result = {0};
-    struct repair_result repaired = {0};
+    struct copy_result result = {};
+    struct repair_result repaired = {};
     struct reason why = {""};
-    struct plan plan = {0};
+    struct plan plan = {};
     enum error error = plan_imports(source, &job->names, &plan, &why);
     int code = CLI_OK;
 

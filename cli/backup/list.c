@@ -205,10 +205,10 @@ static void print_backup(const json_t *about)
         {"Missing", "missing", cli_cell_count},
         {"Only in the bucket", "bytes", cli_cell_size, ABOUT_WITHOUT_BUCKET, ""},
         {"Good until", "good_until", cli_cell_time, ABOUT_WITHOUT_BUCKET, ""},
-        {0},
+        {},
     };
     static const struct cli_column columns[] = {
-        {"REPOSITORY", "name"}, {"TAGS", "tags", cli_cell_count}, {0}};
+        {"REPOSITORY", "name"}, {"TAGS", "tags", cli_cell_count}, {}};
     const json_t *repositories = json_object_get(about, "repositories");
 
     cli_fields_print(fields, about);
@@ -331,7 +331,7 @@ static int run_delete(const struct cli_args *args)
     return code == CLI_OK ? delete_backup(args->items[0], name) : code;
 }
 
-static const struct cli_option options[] = {CLI_OPTION("--backup", given.backup), {0}};
+static const struct cli_option options[] = {CLI_OPTION("--backup", given.backup), {}};
 
 #define NAME_THE_PLACE "specify the backup location"
 
@@ -343,5 +343,5 @@ const struct cli_command cli_backups_commands[] = {
     {"backup delete", CLI_NEW, "delete a backup and the content that only it uses", delete_usage,
      CLI_ACTION(run_delete, {1, 1, NAME_THE_PLACE ", and a backup with --backup NAME"}, options,
                 .is_standalone = true, .changes = true)},
-    {0},
+    {},
 };

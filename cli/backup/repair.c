@@ -185,7 +185,7 @@ static void find_images(struct repair *repair)
 
 static int find_left(struct repair *repair)
 {
-    struct contents now = {0};
+    struct contents now = {};
     int code = list_lost(repair->args->client, &now);
 
     for (size_t i = 0; i < now.n && code == CLI_OK; i++) {
@@ -360,10 +360,10 @@ static int run_repair(const struct cli_args *args)
     return code;
 }
 
-static const struct cli_option options[] = {CLI_OPTION("--content", given.content), {0}};
+static const struct cli_option options[] = {CLI_OPTION("--content", given.content), {}};
 
 const struct cli_command cli_backup_repair_commands[] = {
     {"backup repair", CLI_NEW, "restore lost content to a running cluster", usage,
      CLI_ACTION(run_repair, {1, 1, "specify the backup location"}, options, .changes = true)},
-    {0},
+    {},
 };

@@ -117,7 +117,7 @@ static enum error send_item(struct sender *sender, const struct content_item *it
                             struct file_stream *file, struct reason *why)
 {
     enum error error = sender->is_tight ? ERROR_FULL : send_once(sender, item, file, why);
-    struct room_wait wait = {0};
+    struct room_wait wait = {};
 
     if (!may_lack_room(error)) {
         return error;

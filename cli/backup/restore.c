@@ -587,7 +587,7 @@ static const struct cli_option options[] = {
     CLI_OLD_OPTION("--user", given.client.user),
     CLI_OLD_OPTION("--password-file", given.client.password_file),
     CLI_OLD_OPTION("--ca-file", given.client.ca_file),
-    {0},
+    {},
 };
 
 /* The released spelling of `caisson image import --from-backup`. */
@@ -630,5 +630,5 @@ const struct cli_command cli_restore_commands[] = {
     {"backup restore", CLI_KEPT, "create a new cluster from a backup", restore_usage,
      CLI_ACTION(run_restore, {1, 1, "specify the backup location"}, options, .is_standalone = true,
                 .changes = true)},
-    {0},
+    {},
 };

@@ -107,7 +107,7 @@ enum error restore_points_list_abouts(struct backup_store *store, struct restore
 {
     enum error error;
 
-    *out = (struct restore_points){0};
+    *out = (struct restore_points){};
     *abouts = (struct backup_store_batch){.is_copy = false};
     error = backup_store_list(store, "moments", list_visit, out, why);
     if (error != OK || out->n == 0) {
@@ -173,7 +173,7 @@ void restore_points_release(struct restore_points *points)
         json_decref(points->items[i].about);
     }
     free(points->items);
-    *points = (struct restore_points){0};
+    *points = (struct restore_points){};
 }
 
 /* --- kinds ------------------------------------------------------------------------------------ */

@@ -103,7 +103,7 @@ static enum error check_later_state(struct verification *verification, enum cont
 
     if (error == OK) {
         verification->contents = inventory.contents;
-        inventory.contents = (struct contents){0};
+        inventory.contents = (struct contents){};
         cli_note("backup %s is from a cluster of feature level %u: restoring it needs that "
                  "cluster's version of Caisson",
                  verification->name, inventory.head.level);
@@ -221,7 +221,7 @@ static int report(const struct verification *verification, bool is_json)
 static const struct cli_option options[] = {
     CLI_OPTION("--backup", given.backup),
     CLI_OLD_OPTION("--at", given.backup),
-    {0},
+    {},
 };
 
 static int run_verify(const struct cli_args *args)
@@ -251,5 +251,5 @@ static int run_verify(const struct cli_args *args)
 const struct cli_command cli_verify_commands[] = {
     {"backup verify", CLI_KEPT, "read a backup and verify every digest", verify_usage,
      CLI_ACTION(run_verify, {1, 1, "specify the backup location"}, options, .is_standalone = true)},
-    {0},
+    {},
 };

@@ -121,7 +121,7 @@ static int prepare_put(struct setting_call *call)
         {"public-endpoint", "public_endpoint", &given.public_endpoint},
         {"adopt-prefix", "adopt_prefix", &given.adopt_prefix},
         {"delete-adopted", "delete_adopted", &given.delete_adopted, EDIT_YES_NO, .is_fixed = true},
-        {0},
+        {},
     };
     json_t *body = edit_keep(call);
     int code;
@@ -170,7 +170,7 @@ static void cell_any(struct cli_table *table, const json_t *count)
 static void print_members(const struct cli_client *client)
 {
     const struct cli_call call = {.method = "GET", .path = "/api/v1/cluster"};
-    struct cli_reply reply = {0};
+    struct cli_reply reply = {};
 
     if (!cli_is_quiet() && cli_request(client, &call, &reply) == CLI_OK && reply.status == 200) {
         cli_line("As each node sees it:");
@@ -206,7 +206,7 @@ static int run_show(const struct cli_args *args)
         {"TO DELETE", "dead", cell_any, .in = "state"},
         {"MISSING", "missing", cell_any, .in = "state"},
         {"OF THAT UNREADABLE", "unreadable", cell_any, .in = "state", .at_terminal = "UNREADABLE"},
-        {0},
+        {},
     };
     json_t *bucket;
     uint64_t seen;
@@ -272,15 +272,15 @@ static bool is_url(const char *text)
     "  --delete-adopted yes|no          whether garbage collection also deletes\n"                 \
     "                                   adopted layers; yes cannot be undone\n"
 
-static const struct cli_option create_options[] = {OPTIONS, {0}};
+static const struct cli_option create_options[] = {OPTIONS, {}};
 static const struct cli_option update_options[] = {
     OPTIONS,
     CLI_OPTION("--url", given.url),
     EDIT_LIST_OPTIONS("redirect-networks", given.redirect_networks),
     EDIT_UNSET_OPTION,
-    {0},
+    {},
 };
-static const struct cli_option delete_options[] = {CLI_OPTION("--force", given.force), {0}};
+static const struct cli_option delete_options[] = {CLI_OPTION("--force", given.force), {}};
 
 const struct cli_command cli_bucket_commands[] = {
     {"bucket show", CLI_NEW, "show the bucket's settings and usage",
@@ -315,7 +315,7 @@ const struct cli_command cli_bucket_commands[] = {
      "\n"
      "Example:\n"
      "  caisson bucket update --keep-deleted 30d\n",
-     CLI_SETTING(update, updated, {0}, update_options)},
+     CLI_SETTING(update, updated, {}, update_options)},
     {"bucket delete", CLI_NEW, "stop using the bucket without deleting its objects",
      "Usage: caisson bucket delete [--force]\n"
      "\n"
@@ -327,6 +327,6 @@ const struct cli_command cli_bucket_commands[] = {
      "\n"
      "Example:\n"
      "  caisson bucket delete\n",
-     CLI_SETTING(delete, deleted, {0}, delete_options)},
-    {0},
+     CLI_SETTING(delete, deleted, {}, delete_options)},
+    {},
 };

@@ -166,7 +166,7 @@ static void cell_owner(struct cli_table *table, const json_t *result)
 static int run_test(const struct cli_args *args)
 {
     static const struct cli_column columns[] = {
-        {"NODE", "node"}, {"RESULT", NULL, cell_result}, {"OWNER", NULL, cell_owner}, {0}};
+        {"NODE", "node"}, {"RESULT", NULL, cell_result}, {"OWNER", NULL, cell_owner}, {}};
     json_t *results = json_array(), *answer = json_pack("{s:o}", "nodes", results);
     int code = test_nodes(args->client, NULL, results);
 
@@ -198,5 +198,5 @@ const struct cli_command cli_bucket_test_commands[] = {
      "Example:\n"
      "  caisson bucket test\n",
      CLI_ACTION(run_test)},
-    {0},
+    {},
 };

@@ -57,9 +57,9 @@ static void cell_reason(struct cli_table *table, const json_t *finding)
 
 static void print_findings(const json_t *run)
 {
-    static const struct cli_column columns[] = {{"KEY", "key"}, {"FINDING", "what"}, {0}};
+    static const struct cli_column columns[] = {{"KEY", "key"}, {"FINDING", "what"}, {}};
     static const struct cli_column with_reasons[] = {
-        {"KEY", "key"}, {"FINDING", "what"}, {"REASON", NULL, cell_reason}, {0}};
+        {"KEY", "key"}, {"FINDING", "what"}, {"REASON", NULL, cell_reason}, {}};
     const json_t *findings = json_object_get(run, "findings");
     int64_t unlisted = faults_of(run) - (int64_t)json_array_size(findings);
 
@@ -260,9 +260,9 @@ static int run_take_over(const struct cli_args *args)
     return run_and_report(args->client, "take-over", NULL);
 }
 
-static const struct cli_option verify_options[] = {CLI_OPTION("--content", given.content), {0}};
+static const struct cli_option verify_options[] = {CLI_OPTION("--content", given.content), {}};
 static const struct cli_option prune_options[] = {
-    CLI_OPTION("--other-clusters", given.other_clusters), {0}};
+    CLI_OPTION("--other-clusters", given.other_clusters), {}};
 
 #define EXIT_CODES                                                                                 \
     "Exit codes: 0 if all objects passed verification; 1 if some did not, or if the\n"             \
@@ -303,5 +303,5 @@ const struct cli_command cli_bucket_verify_commands[] = {
      "\n" EXIT_CODES "\n"
      "Example:\n  caisson bucket take-over\n",
      CLI_ACTION(run_take_over, .changes = true)},
-    {0},
+    {},
 };

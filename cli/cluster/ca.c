@@ -59,7 +59,7 @@ static void print_authorities(const json_t *body)
         {"ENDS", "ends", cli_cell_time, .at_terminal = "EXPIRES"},
         {"REPLACED", "replaced", cli_cell_age, .absent = "-"},
         {"NODES", "nodes", cli_cell_list, .blank = "-"},
-        {0},
+        {},
     };
 
     cli_table_list(columns, json_object_get(body, "authorities"));
@@ -120,7 +120,7 @@ static int run_cluster_ca(const struct cli_args *args)
     return strcmp(args->items[0], "forget") == 0 ? run_forget(args) : cli_usage(args);
 }
 
-static const struct cli_option force_options[] = {CLI_OPTION("--force", given.is_forced), {0}};
+static const struct cli_option force_options[] = {CLI_OPTION("--force", given.is_forced), {}};
 
 const struct cli_command cli_ca_commands[] = {
     {"ca show", CLI_NEW, "show the trusted CAs and the nodes that use them", show_usage,
@@ -134,5 +134,5 @@ const struct cli_command cli_ca_commands[] = {
                      CLI_ACTION(run_cluster_ca,
                                 {1, 1, "use `caisson ca rotate` or `caisson ca forget [--force]`"},
                                 force_options, .changes = true)),
-    {0},
+    {},
 };

@@ -189,7 +189,7 @@ static bool is_repeated(const struct cluster_files *files, struct data_state *pr
 static int print_repeated(const struct node_identity *identity, bool is_dry_run)
 {
     if (is_dry_run) {
-        return cli_show_same_node(identity->name, &(struct installed_plan){0});
+        return cli_show_same_node(identity->name, &(struct installed_plan){});
     }
     if (!cli_node_print_for_scripts(identity, json_pack("{s:b}", "changed", false))) {
         cli_line("%s is already a node of cluster %s. Nothing was changed, including its admin "
@@ -227,7 +227,7 @@ static const struct cli_option move_options[] = {
     CLI_OPTION("--address", given.address),
     CLI_OPTION("--peer", given.peers),
     CLI_OPTION("--config", given.config),
-    {0},
+    {},
 };
 
 static int run_move(const struct cli_args *args)
@@ -251,7 +251,7 @@ static int run_move(const struct cli_args *args)
 static int run_new(const struct cli_place *place, const char *password_file, const char *ttl,
                    bool is_dry_run)
 {
-    struct cluster_init init = {0};
+    struct cluster_init init = {};
     struct reason why = {""};
     struct data_state present;
     char *password = NULL;
@@ -290,7 +290,7 @@ static const struct cli_option init_options[] = {
     CLI_CERTIFICATE_OPTIONS(given.tls),
     CLI_LABEL_OPTIONS(given.labels),
     CLI_OPTION("--site", given.labels.site),
-    {0},
+    {},
 };
 
 static int run_init(const struct cli_args *args)
@@ -336,5 +336,5 @@ const struct cli_command cli_cluster_init_commands[] = {
         "This command does not contact a server, so --server, --user, --password-file and\n"
         "--ca-file do not apply.\n",
         &move_action),
-    {0},
+    {},
 };

@@ -453,7 +453,7 @@ static const struct cli_option options[] = {
     CLI_OPTION("--keep-content", given.keeps_content),
     CLI_OPTION("--force", given.is_forced),
     CLI_OPTION("--config", given.config_file),
-    {0},
+    {},
 };
 
 static int run_join(const struct cli_args *args)
@@ -498,5 +498,5 @@ static int run_join(const struct cli_args *args)
 const struct cli_command cli_cluster_join_commands[] = {
     {"cluster join", CLI_KEPT, "join this machine to a cluster", join_usage,
      CLI_ACTION(run_join, .options = options, .is_standalone = true, .changes = true)},
-    {0},
+    {},
 };

@@ -92,7 +92,7 @@ static void ask_about_stranger(struct join_request *request)
 {
     struct resident *resident = &request->resident;
     const struct data_state *data_state = &resident->data_state;
-    struct catalog_peek peek = {0};
+    struct catalog_peek peek = {};
     struct reason why;
 
     resident->doubt = request->node != NULL

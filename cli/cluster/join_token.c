@@ -75,7 +75,7 @@ static const struct cli_column columns[] = {
     {"EXPIRES", "expires", cli_cell_age},
     {"USES LEFT", "uses", uses_cell},
     {"CREATOR", "creator", .absent = "-"},
-    {0},
+    {},
 };
 
 static void print_list(const json_t *body)
@@ -175,13 +175,13 @@ static bool is_create(const char *word)
 static const struct cli_option create_options[] = {
     CLI_DURATION_OPTION("--for", given.life),
     CLI_OPTION("--uses", given.uses),
-    {0},
+    {},
 };
 
 static const struct cli_option old_options[] = {
     CLI_OPTION("--ttl", given.life),
     CLI_OPTION("--uses", given.uses),
-    {0},
+    {},
 };
 
 const struct cli_command cli_join_token_commands[] = {
@@ -195,5 +195,5 @@ const struct cli_command cli_join_token_commands[] = {
     CLI_OLD_SPELLING("cluster token", "join-token create", "",
                      CLI_ACTION(run_create, {1, 1, "use `caisson join-token create`", is_create},
                                 old_options, .changes = true)),
-    {0},
+    {},
 };

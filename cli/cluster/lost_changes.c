@@ -41,7 +41,7 @@ static void print_images(const json_t *images)
     const struct cli_column columns[] = {{"IMAGE", .cell = name_cell},
                                          {"DIGEST", "digest"},
                                          {is_marked ? "IN THIS CLUSTER" : NULL, .cell = here_cell},
-                                         {0}};
+                                         {}};
 
     cli_table_list(columns, images);
 }

@@ -55,7 +55,7 @@ const struct cli_column cli_member_brief_columns[] = {
     {"FREE", "free_bytes", cli_cell_size, .absent = "-"},
     {"VERSION", "version", .absent = "-"},
     {"CLIENTS", "address", .absent = "-", .is_minor = true},
-    {0},
+    {},
 };
 
 const struct cli_column cli_member_columns[] = {
@@ -70,7 +70,7 @@ const struct cli_column cli_member_columns[] = {
     {"VERSION", "version", .absent = "-"},
     {"BUILD", "build", .absent = "-", .is_minor = true},
     {"CLIENTS", .cell = clients_cell, .is_minor = true},
-    {0},
+    {},
 };
 
 static void trip_cell(struct cli_table *table, const json_t *us)
@@ -93,7 +93,7 @@ const struct cli_column cli_member_report_columns[] = {
     {"CLOCK", "clock_skew_ms", skew_cell, .absent = "-"},
     {"LOG", "log_bytes", cli_cell_size, .absent = "-", .old_cell = old_size_cell},
     {"SNAPSHOT", "snapshot_bytes", cli_cell_size, .absent = "-", .old_cell = old_size_cell},
-    {0},
+    {},
 };
 
 static void share_cell(struct cli_table *table, const json_t *share)
@@ -125,7 +125,7 @@ void cli_member_add_label_columns(const json_t *members, struct cli_column *colu
 
 void cli_member_table(const struct cli_column *columns, const json_t *members)
 {
-    struct cli_column all[CLI_COLUMNS_MAX + 1] = {{0}};
+    struct cli_column all[CLI_COLUMNS_MAX + 1] = {};
 
     for (size_t i = 0; columns[i].heading != NULL; i++) {
         PRE(i + 1 + sizeof label_columns / sizeof label_columns[0] < CLI_COLUMNS_MAX);

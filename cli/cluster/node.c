@@ -69,7 +69,7 @@ static int run_list(const struct cli_args *args)
 
 static void print_member(const json_t *cluster, const json_t *member)
 {
-    struct cli_column columns[2 * CLI_COLUMNS_MAX] = {{0}};
+    struct cli_column columns[2 * CLI_COLUMNS_MAX] = {};
     size_t n = 0;
 
     for (const struct cli_column *column = cli_member_columns; column->heading != NULL; column++) {
@@ -262,7 +262,7 @@ static int run_update(const struct cli_args *args)
 }
 
 static const struct cli_option update_options[] = {
-    CLI_LABEL_OPTIONS(given.labels), CLI_DURATION_OPTION("--timeout", given.timeout), {0}};
+    CLI_LABEL_OPTIONS(given.labels), CLI_DURATION_OPTION("--timeout", given.timeout), {}};
 
 /* --- delete ----------------------------------------------------------------------------------- */
 
@@ -318,8 +318,8 @@ static int run_remove(const struct cli_args *args)
     return delete_node(args, args->items[0], args->items[0]);
 }
 
-static const struct cli_option delete_options[] = {CLI_OPTION("--force", given.is_forced), {0}};
-static const struct cli_option remove_options[] = {CLI_OPTION("--lose-data", given.is_forced), {0}};
+static const struct cli_option delete_options[] = {CLI_OPTION("--force", given.is_forced), {}};
+static const struct cli_option remove_options[] = {CLI_OPTION("--lose-data", given.is_forced), {}};
 
 const struct cli_command cli_node_commands[] = {
     {"node list", CLI_NEW, "list the nodes of the cluster", list_usage, CLI_ACTION(run_list)},
@@ -330,5 +330,5 @@ const struct cli_command cli_node_commands[] = {
      CLI_ACTION(run_delete, ONE_NODE, delete_options, .changes = true)},
     CLI_OLD_SPELLING("cluster remove", "node delete", "",
                      CLI_ACTION(run_remove, ONE_NODE, remove_options, .changes = true)),
-    {0},
+    {},
 };

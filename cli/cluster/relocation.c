@@ -181,7 +181,7 @@ static enum error compare(struct relocation *relocation, struct reason *why)
     /* Such a member was alone when it got these commands, and has not applied them yet. */
     bool is_pending = cluster_files_has_bootstrap(data_state->directory), has_labels;
     struct label_change labels = {.votes = VOTES_KEEP};
-    uint8_t token_sha256[32] = {0};
+    uint8_t token_sha256[32] = {};
     struct catalog_peek peek = {
         .member = old->member, .labels = &labels, .token_sha256 = token_sha256};
     bool has_token = first_token_read(&relocation->node, old, relocation->init.token, token_sha256);

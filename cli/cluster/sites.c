@@ -69,7 +69,7 @@ static void lag_cell(struct cli_table *table, const json_t *site)
         "STALE FOR", "stale_for", .absent = "-", .is_minor = true                                  \
     }
 
-const struct cli_column cli_site_columns[] = {FIRST_COLUMNS, {0}};
+const struct cli_column cli_site_columns[] = {FIRST_COLUMNS, {}};
 
 static void print_one(const json_t *site)
 {
@@ -77,7 +77,7 @@ static void print_one(const json_t *site)
         FIRST_COLUMNS,
         {"ENTRIES BEHIND", "lag_entries", cli_cell_number, .absent = ""},
         {"ONLY IN THE BUCKET", "bucket_only_bytes", cli_cell_size, .absent = ""},
-        {0}};
+        {}};
 
     cli_fields_print(columns, site);
     lost_changes_print(site);
@@ -122,7 +122,7 @@ static int prepare(struct setting_call *call)
 {
     static const struct edit_member members[] = {{"copies", "copies", &given.copies, EDIT_NUMBER},
                                                  {"stale-for", "stale_for", &given.stale_for},
-                                                 {0}};
+                                                 {}};
 
     if (call->verb == SETTING_DELETE) {
         return CLI_OK;
@@ -264,11 +264,11 @@ static bool is_site_name(const char *name)
     "                        may be out of date (default: no stale pulls)\n"
 
 static const struct cli_option create_options[] = {
-    OPTIONS, CLI_OPTION("--standby", given.is_standby), {0}};
-static const struct cli_option update_options[] = {OPTIONS, EDIT_UNSET_OPTION, {0}};
+    OPTIONS, CLI_OPTION("--standby", given.is_standby), {}};
+static const struct cli_option update_options[] = {OPTIONS, EDIT_UNSET_OPTION, {}};
 static const struct cli_option switch_options[] = {CLI_DURATION_OPTION("--max-lag", given.max_lag),
                                                    CLI_DURATION_OPTION("--timeout", given.timeout),
-                                                   {0}};
+                                                   {}};
 
 const struct cli_command cli_site_commands[] = {
     {"site list", CLI_NEW, "list the sites, with the lag of the standby site",
@@ -334,5 +334,5 @@ const struct cli_command cli_site_commands[] = {
      /* The names of nodes have no other characters than those of sites. */
      CLI_ACTION(lost_changes_forget, {1, 1, "specify the name of one old node", is_site_name},
                 .changes = true)},
-    {0},
+    {},
 };

@@ -106,7 +106,7 @@ static void print_lost(const struct cli_client *client, const json_t *cluster)
     int64_t lost = json_member_int(json_object_get(cluster, "repair"), "lost_blobs", 0);
     int64_t unreadable =
         json_member_int(json_object_get(cluster, "bucket"), "unreadable_objects", 0);
-    struct cli_reply reply = {0};
+    struct cli_reply reply = {};
     const json_t *details;
 
     if (lost == 0 && unreadable == 0 && !cluster_has_problem(cluster, "lost_content")) {
@@ -422,5 +422,5 @@ const struct cli_command cli_status_commands[] = {
     {"status", CLI_NEW, "show the health of the cluster", short_usage, &status},
     {"cluster status", CLI_KEPT, "show the nodes and whether one can be taken down", long_usage,
      &status},
-    {0},
+    {},
 };

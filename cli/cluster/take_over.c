@@ -441,7 +441,7 @@ static bool is_name(const char *name)
 }
 
 static const struct cli_option options[] = {
-    CLI_OPTION("--force", given.is_forced), CLI_DURATION_OPTION("--timeout", given.timeout), {0}};
+    CLI_OPTION("--force", given.is_forced), CLI_DURATION_OPTION("--timeout", given.timeout), {}};
 
 const struct cli_command cli_take_over_commands[] = {
     {"site take-over", CLI_NEW, "make a standby site the cluster after a disaster",
@@ -467,5 +467,5 @@ const struct cli_command cli_take_over_commands[] = {
      "Example:\n  caisson site take-over dr --dry-run\n",
      CLI_ACTION(run_take_over, {1, 1, "specify the name of the standby site", is_name}, options,
                 .changes = true)},
-    {0},
+    {},
 };

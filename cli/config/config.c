@@ -87,7 +87,7 @@ static const char *const apply_usage =
 static const struct cli_option apply_options[] = {
     FILE_OPTIONS,
     CLI_OPTION("--prune", given.choice.prunes),
-    {0},
+    {},
 };
 
 static const struct cli_option released_options[] = {
@@ -95,7 +95,7 @@ static const struct cli_option released_options[] = {
     CLI_OPTION("--prune", given.choice.prunes),
     CLI_OLD_OPTION("--files", given.choice.paths),
     CLI_OLD_OPTION("--only", given.choice.only),
-    {0},
+    {},
 };
 
 static int run_apply(const struct cli_args *args)
@@ -148,7 +148,7 @@ static const struct cli_option export_options[] = {
     CLI_OPTION("--to", given.folder),
     CLI_OPTION("--kind", given.choice.kinds),
     CLI_OLD_OPTION("--only", given.choice.only),
-    {0},
+    {},
 };
 
 static int print_settings(const json_t *settings)
@@ -248,7 +248,7 @@ static const char *const lint_usage =
     "Example:\n"
     "  caisson config lint -f settings\n";
 
-static const struct cli_option lint_options[] = {FILE_OPTIONS, {0}};
+static const struct cli_option lint_options[] = {FILE_OPTIONS, {}};
 
 static void print_lint(const struct config_files *files, json_t *warnings)
 {
@@ -272,7 +272,7 @@ static void print_lint(const struct config_files *files, json_t *warnings)
 
 static int run_lint(const struct cli_args *args)
 {
-    struct config_files files = {0};
+    struct config_files files = {};
     json_t *warnings = json_array();
     int code = take_paths(args);
 
@@ -321,5 +321,5 @@ const struct cli_command cli_config_commands[] = {
      CLI_ACTION(run_schema, CLI_NONE("config schema"), .is_standalone = true)},
     CLI_OLD_SPELLING("config apply", "apply", "",
                      CLI_ACTION(run_apply, FILES, released_options, .changes = true)),
-    {0},
+    {},
 };

@@ -72,7 +72,7 @@ static enum error check_rule(const json_t *rule, struct reason *why)
 
 static enum error check_bucket(const json_t *bucket, struct reason *why)
 {
-    return bucket_settings_read(bucket, &(struct bucket_settings){0}, why);
+    return bucket_settings_read(bucket, &(struct bucket_settings){}, why);
 }
 
 int config_check_files(const struct config_files *files)

@@ -25,7 +25,7 @@ static const struct cli_column columns[] = {
     {"SINCE", "since", cli_cell_time},
     {"BY", "by", .blank = "-"},
     {"REASON", "text", .blank = "-"},
-    {0},
+    {},
 };
 
 static const struct cli_column released_columns[] = {
@@ -33,7 +33,7 @@ static const struct cli_column released_columns[] = {
     {"SINCE", "since", cli_cell_time},
     {"BY", "by", .blank = "-"},
     {"TEXT", "text", .blank = "-"},
-    {0},
+    {},
 };
 
 static void print_one(const json_t *mode)
@@ -62,7 +62,7 @@ static int run_list(const struct cli_args *args)
 static int prepare(struct setting_call *call)
 {
     static const struct edit_member members[] = {
-        {"reason", "text", &given.reason, .is_fixed = true}, {0}};
+        {"reason", "text", &given.reason, .is_fixed = true}, {}};
     int code = edit_by_pattern(call);
 
     if (code != CLI_OK || call->verb == SETTING_DELETE) {
@@ -119,9 +119,9 @@ static int run_switch(const struct cli_args *args)
 #define ONE_PATTERN {1, 1, "specify one repository pattern, such as 'dev/**', or '**' for all"}
 #define REASON_HELP "  --reason TEXT   the error message for clients\n"
 
-static const struct cli_option options[] = {CLI_OPTION("--reason", given.reason), {0}};
+static const struct cli_option options[] = {CLI_OPTION("--reason", given.reason), {}};
 static const struct cli_option switch_options[] = {
-    CLI_OPTION("--repositories", given.glob), CLI_OPTION("--text", given.reason), {0}};
+    CLI_OPTION("--repositories", given.glob), CLI_OPTION("--text", given.reason), {}};
 
 const struct cli_command cli_read_only_commands[] = {
     {"read-only list", CLI_NEW, "list the repositories that are read-only",
@@ -149,5 +149,5 @@ const struct cli_command cli_read_only_commands[] = {
     CLI_OLD_SPELLING("settings read-only", "read-only create", "",
                      CLI_ACTION(run_switch, {0, 1, "specify on (optionally with --text) or off"},
                                 switch_options, .changes = true, .setting = &read_only)),
-    {0},
+    {},
 };

@@ -116,7 +116,7 @@ static void print_preview(const json_t *body)
         {"REPOSITORY", "repository", .absent = "(none)"},
         {"SIZE", "size", cli_cell_size, .old_cell = cli_cell_number},
         {"DIGEST", "digest"},
-        {0},
+        {},
     };
     const json_t *items = json_object_get(body, "items");
 
@@ -577,7 +577,7 @@ static const struct edit_member members[] = {
     {"audit", "audit", &given.audit, .is_fixed = true},
     {"tag-history", "tag_history", &given.tag_history, .is_fixed = true},
     {"promotions", "promotions", &given.promotions, .is_fixed = true},
-    {0},
+    {},
 };
 
 /* --unset untagged is a request of its own. */
@@ -678,8 +678,8 @@ static int run_settings(const struct cli_args *args)
         CLI_DURATION_OPTION("--tag-history", given.tag_history),                                   \
         CLI_DURATION_OPTION("--promotions", given.promotions)
 
-static const struct cli_option settings_options[] = {OPTIONS, {0}};
-static const struct cli_option update_options[] = {OPTIONS, EDIT_UNSET_OPTION, {0}};
+static const struct cli_option settings_options[] = {OPTIONS, {}};
+static const struct cli_option update_options[] = {OPTIONS, EDIT_UNSET_OPTION, {}};
 
 static const char update_usage[] =
     "Usage: caisson gc update [OPTIONS]\n"
@@ -708,7 +708,7 @@ static const char update_usage[] =
     "  caisson gc update --audit 730d --tag-history 365d --promotions 365d\n";
 
 static const struct cli_option run_options[] = {
-    CLI_OPTION("--now", given.is_now), CLI_OPTION("--untagged", given.is_untagged), {0}};
+    CLI_OPTION("--now", given.is_now), CLI_OPTION("--untagged", given.is_untagged), {}};
 static const struct cli_action run = {run_run, CLI_NONE("gc"), run_options, .changes = true};
 
 const struct cli_command cli_gc_commands[] = {
@@ -756,5 +756,5 @@ const struct cli_command cli_gc_commands[] = {
     CLI_OLD_SPELLING("gc settings", "gc update", "",
                      CLI_ACTION(run_settings, CLI_NONE("settings"), settings_options,
                                 .changes = true, .setting = &gc)),
-    {0},
+    {},
 };

@@ -50,13 +50,13 @@ static void until_cell(struct cli_table *table, const json_t *lease)
 
 static void print_leases(const json_t *body)
 {
-    static const struct cli_column names[] = {{"IMAGE", NULL, image_cell}, {0}};
+    static const struct cli_column names[] = {{"IMAGE", NULL, image_cell}, {}};
     static const struct cli_column columns[] = {
         {"REPOSITORY", "repository"},
         {"HOLDER", "holder"},
         {"UNTIL", NULL, until_cell},
         {"DIGEST", "digest", cli_cell_digest, .is_minor = true},
-        {0},
+        {},
     };
 
     cli_table_list(cli_is_quiet() ? names : columns, json_object_get(body, "leases"));
@@ -69,7 +69,7 @@ static void print_holders(const json_t *body)
         {"ACCOUNT", "account"},
         {"SYNCED", "last_sync", cli_cell_time},
         {"SILENT", "silent", cli_cell_yes},
-        {0},
+        {},
     };
 
     cli_table_list(columns, json_object_get(body, "holders"));
@@ -284,13 +284,13 @@ static int run_end(const struct cli_args *args)
     return change_named(args, end_lease);
 }
 
-static const struct cli_option list_options[] = {CLI_OPTION("--holders", given.lists_holders), {0}};
-static const struct cli_option forget_options[] = {CLI_OPTION("--account", given.account), {0}};
-static const struct cli_option holder_options[] = {CLI_OPTION("--holder", given.holder), {0}};
+static const struct cli_option list_options[] = {CLI_OPTION("--holders", given.lists_holders), {}};
+static const struct cli_option forget_options[] = {CLI_OPTION("--account", given.account), {}};
+static const struct cli_option holder_options[] = {CLI_OPTION("--holder", given.holder), {}};
 static const struct cli_option put_options[] = {
     CLI_OPTION("--holder", given.holder),
     CLI_DURATION_OPTION("--for", given.lifetime),
-    {0},
+    {},
 };
 
 #define NAMED      {2, 2, "specify a repository, a digest and --holder", is_plain}
@@ -350,5 +350,5 @@ const struct cli_command cli_lease_commands[] = {
                      CLI_ACTION(run_put, NAMED, put_options, .changes = true)),
     CLI_OLD_SPELLING("lease end", "lease delete", "",
                      CLI_ACTION(run_end, NAMED, holder_options, .changes = true)),
-    {0},
+    {},
 };

@@ -471,7 +471,7 @@ static const struct cli_option options[] = {
     CLI_OPTION("-f", given.file),
     CLI_OPTION("--file", given.file),
     CLI_OPTION("--in-cluster", given.is_in_cluster),
-    {0},
+    {},
 };
 
 const struct cli_command cli_lease_sync_commands[] = {
@@ -497,5 +497,5 @@ const struct cli_command cli_lease_sync_commands[] = {
      "Example:\n"
      "  kubectl get pods -A -o json | caisson lease sync --holder cluster/prod-eu\n",
      CLI_ACTION(run_sync, CLI_NONE("lease sync"), options, .changes = true)},
-    {0},
+    {},
 };

@@ -163,7 +163,7 @@ static int ask(struct request *request, json_t *body)
 static const struct cli_option options[] = {
     CLI_OPTION("--copies", given.copies),
     CLI_DURATION_OPTION("--timeout", given.timeout),
-    {0},
+    {},
 };
 
 static int run(const struct cli_args *args)
@@ -199,5 +199,5 @@ const struct cli_command cli_proof_commands[] = {
     CLI_OLD_SPELLING("verify-copies", "image verify",
                      "Exit code 1: a copy was damaged, or there are too few intact copies.\n",
                      &verify),
-    {0},
+    {},
 };

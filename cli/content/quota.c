@@ -25,7 +25,7 @@ static const struct cli_column columns[] = {
     {"MAX SIZE", "max_bytes", cli_cell_size, .absent = "-"},
     {"TAGS", "tags", cli_cell_number, .absent = "-"},
     {"MAX TAGS", "max_tags", cli_cell_number, .absent = "-"},
-    {0},
+    {},
 };
 
 static const struct cli_column released_columns[] = {
@@ -34,7 +34,7 @@ static const struct cli_column released_columns[] = {
     {"MAX BYTES", "max_bytes", cli_cell_number, .absent = "-"},
     {"TAGS", "tags", cli_cell_number, .absent = "-"},
     {"MAX TAGS", "max_tags", cli_cell_number, .absent = "-"},
-    {0},
+    {},
 };
 
 static const struct cli_column *columns_in_use(void)
@@ -96,7 +96,7 @@ static int run_show(const struct cli_args *args)
 static const struct edit_member members[] = {
     {"bytes", "max_bytes", &given.bytes, EDIT_SIZE},
     {"tags", "max_tags", &given.tags, EDIT_NUMBER},
-    {0},
+    {},
 };
 
 static int prepare(struct setting_call *call)
@@ -130,8 +130,8 @@ static const struct cli_setting quota = {
     "  --force        accept a quota that is too small for any image\n"
 #define ONE_PATTERN {1, 1, "specify one repository pattern, such as 'dev/**'"}
 
-static const struct cli_option create_options[] = {OPTIONS, {0}};
-static const struct cli_option update_options[] = {OPTIONS, EDIT_UNSET_OPTION, {0}};
+static const struct cli_option create_options[] = {OPTIONS, {}};
+static const struct cli_option update_options[] = {OPTIONS, EDIT_UNSET_OPTION, {}};
 
 const struct cli_command cli_quota_commands[] = {
     {"quota list", CLI_NEW, "list quotas and their usage",
@@ -162,5 +162,5 @@ const struct cli_command cli_quota_commands[] = {
      CLI_SETTING(delete, quota, ONE_PATTERN)},
     CLI_OLD_SPELLING("quota set", "quota create", "",
                      CLI_SETTING(put, quota, ONE_PATTERN, create_options)),
-    {0},
+    {},
 };

@@ -28,7 +28,7 @@ static const struct cli_column columns[] = {
     {"COPIES", "copies", cli_cell_number},
     {"WRITE QUORUM", "write_quorum", cli_cell_number},
     {"STORE", "store", .blank = "disk"},
-    {0},
+    {},
 };
 
 static void print_notice(const json_t *body)
@@ -103,7 +103,7 @@ static int prepare(struct setting_call *call)
         {"copies", "copies", &given.copies, EDIT_NUMBER, .is_needed = given.store == NULL},
         {"store", "store", &given.store, EDIT_TEXT},
         {"write-quorum", "write_quorum", &given.quorum, EDIT_NUMBER},
-        {0},
+        {},
     };
     json_t *body = call->change.call.body;
     int code = edit_by_pattern(call);
@@ -140,9 +140,9 @@ static int run_set(const struct cli_args *args)
 #define ONE_PATTERN {1, 1, "specify one repository pattern, such as 'scratch/**'"}
 #define ONE_OR_NONE {0, 1, "specify one repository pattern, or none for the cluster"}
 
-static const struct cli_option options[] = {OPTIONS, {0}};
+static const struct cli_option options[] = {OPTIONS, {}};
 static const struct cli_option set_options[] = {
-    OPTIONS, CLI_OPTION("--repositories", given.glob), {0}};
+    OPTIONS, CLI_OPTION("--repositories", given.glob), {}};
 
 const struct cli_command cli_replication_commands[] = {
     {"replication list", CLI_NEW, "list how many nodes store each blob",
@@ -177,5 +177,5 @@ const struct cli_command cli_replication_commands[] = {
                                 set_options, .changes = true, .setting = &replication)),
     CLI_OLD_SPELLING("settings reset", "replication delete", "",
                      CLI_SETTING(delete, replication, ONE_PATTERN)),
-    {0},
+    {},
 };

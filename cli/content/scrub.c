@@ -134,9 +134,9 @@ static int run_run(const struct cli_args *args)
 
 #define NODE_HELP "  --node NAME   the node; default: the node that receives the request\n"
 
-static const struct cli_option show_options[] = {CLI_OPTION("--node", given.node), {0}};
+static const struct cli_option show_options[] = {CLI_OPTION("--node", given.node), {}};
 static const struct cli_option run_options[] = {
-    CLI_OPTION("--node", given.node), CLI_OPTION("--rate", given.rate), {0}};
+    CLI_OPTION("--node", given.node), CLI_OPTION("--rate", given.rate), {}};
 static const struct cli_action show = {run_show, .options = show_options};
 static const struct cli_action run = {run_run, .options = run_options, .changes = true};
 
@@ -161,5 +161,5 @@ const struct cli_command cli_scrub_commands[] = {
     CLI_OLD_SPELLING("scrub status", "scrub show",
                      "Exit code 1: the latest scrub found damaged or missing blobs.\n", &show),
     CLI_OLD_SPELLING("scrub start", "scrub run", "", &run),
-    {0},
+    {},
 };

@@ -26,7 +26,7 @@ static void old_idle_cell(struct cli_table *table, const json_t *seconds)
 
 static void print_uploads(const json_t *body)
 {
-    static const struct cli_column ids[] = {{"ID", "id"}, {0}};
+    static const struct cli_column ids[] = {{"ID", "id"}, {}};
     static const struct cli_column columns[] = {
         {"REPOSITORY", "repository"},
         {"USER", "user"},
@@ -36,7 +36,7 @@ static void print_uploads(const json_t *body)
         {"IDLE", "idle_seconds", cli_cell_seconds, .absent = "(sending)",
          .old_cell = old_idle_cell},
         {"ID", "id"},
-        {0},
+        {},
     };
     const json_t *list = json_object_get(body, "uploads"),
                  *missing = json_object_get(body, "missing");
@@ -149,5 +149,5 @@ const struct cli_command cli_uploads_commands[] = {
      &delete_action},
     CLI_OLD_SPELLING("uploads", "upload list", "", &list_action),
     CLI_OLD_SPELLING("uploads cancel", "upload delete", "", &delete_action),
-    {0},
+    {},
 };

@@ -356,7 +356,7 @@ static void print_subjects(const struct findings *found)
 static const struct cli_option options[] = {
     CLI_CLIENT_OPTIONS(given.client),
     CLI_OPTION("--config", given.path),
-    {0},
+    {},
 };
 
 static int run_doctor(const struct cli_args *args)
@@ -407,5 +407,5 @@ static int run_doctor(const struct cli_args *args)
 const struct cli_command cli_doctor_commands[] = {
     {"doctor", CLI_KEPT, "check this machine and the cluster for problems", usage,
      CLI_ACTION(run_doctor, {0, 0, "doctor accepts no arguments"}, options, .is_standalone = true)},
-    {0},
+    {},
 };

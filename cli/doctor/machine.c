@@ -397,7 +397,7 @@ static enum error try_address(const char *address, const char *need, struct find
         findings_add(out, FINDING_BAD, "members", "%s is not the address of a node", address);
         return ERROR_NOT_FOUND;
     }
-    if (resolver_find_waiting(place.host, place.port, &(struct resolved){0}, why) != OK) {
+    if (resolver_find_waiting(place.host, place.port, &(struct resolved){}, why) != OK) {
         findings_add(out, FINDING_BAD, "names", "%s", why->text);
         findings_fix(out, "%s: add it to DNS or /etc/hosts.", need);
         return ERROR_NOT_FOUND;

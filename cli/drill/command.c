@@ -557,7 +557,7 @@ static const struct cli_option options[] = {
     CLI_DURATION_OPTION("--max-recovery", given.recovery),
     CLI_OPTION("--report", given.report),
     CLI_OPTION("--no-record", given.is_unrecorded),
-    {0},
+    {},
 };
 
 /* A handover only makes writes wait for a moment. */
@@ -616,5 +616,5 @@ static const struct cli_action action = {
 const struct cli_command cli_drill_commands[] = {
     {"drill run", CLI_NEW, "inject failures under load and measure the effects", usage, &action},
     CLI_OLD_SPELLING("drill", "drill run", EXIT_CODES, &action),
-    {0},
+    {},
 };

@@ -98,7 +98,7 @@ static void print_list(const json_t *body)
         {"GAP", "write_gap_ms", gap_cell},
         {"VERDICT", .cell = result_cell},
         {"SIGNATURE", "signature", .absent = "-"},
-        {0},
+        {},
     };
 
     cli_limited_list(columns, json_object_get(body, "drills"), NULL);
@@ -180,10 +180,10 @@ static int run_show(const struct cli_args *args)
 static const struct cli_option show_options[] = {
     CLI_OPTION("--output", given.output),
     CLI_OPTION("-o", given.output),
-    {0},
+    {},
 };
 
-static const struct cli_option report_options[] = {CLI_OPTION("--format", given.format), {0}};
+static const struct cli_option report_options[] = {CLI_OPTION("--format", given.format), {}};
 
 static int run_report(const struct cli_args *args)
 {
@@ -205,5 +205,5 @@ const struct cli_command cli_drill_show_commands[] = {
      CLI_ACTION(run_show, ONE_DRILL, show_options)},
     CLI_OLD_SPELLING("drill report", "drill show", "",
                      CLI_ACTION(run_report, ONE_DRILL, report_options)),
-    {0},
+    {},
 };

@@ -125,7 +125,7 @@ bool drill_step_describe(const json_t *step, char out[DRILL_SENTENCE_SIZE])
 static const struct cli_column step_columns[STEP_COLUMNS + 1] = {
     {"DRILL"},    {"NODE"},   {"LEADER", .is_minor = true},   {"WRITE GAP"},
     {"READ GAP"}, {"ERRORS"}, {"EXPECTED", .is_minor = true}, {"OBSERVED"},
-    {0},
+    {},
 };
 
 static void fill_cells(const json_t *report, const json_t *step,

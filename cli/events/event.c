@@ -63,7 +63,7 @@ static const struct cli_column columns[COLUMNS + 1] = {
     {"TIME", "time", cli_cell_time},
     {"TYPE", "type", type_cell, .is_minor = true},
     {"EVENT", NULL, sentence_cell},
-    {0},
+    {},
 };
 
 static void print_events(struct listing *listing, json_t *events)
@@ -196,7 +196,7 @@ static const struct cli_option options[] = {
     CLI_OPTION("--after", given.after),
     CLI_OPTION("--events", given.events),
     CLI_OPTION("--repositories", given.repositories),
-    {0},
+    {},
 };
 
 const struct cli_command cli_event_commands[] = {
@@ -218,5 +218,5 @@ const struct cli_command cli_event_commands[] = {
      "  caisson event list --events 'promotion.*'\n"
      "  caisson event list --follow --after now --repositories 'prod/**' -o json\n",
      CLI_ACTION(run_list, CLI_NONE("event list"), options)},
-    {0},
+    {},
 };

@@ -59,7 +59,7 @@ static int prepare(struct setting_call *call)
         {"secret", "secret", &given.secret},
         {"secret-header", "secret_header", &given.secret_header},
         {"paused", "paused", &given.paused, EDIT_YES_NO, .is_fixed = true},
-        {0},
+        {},
     };
     json_t *body;
     int code;
@@ -151,7 +151,7 @@ static void print_list(const json_t *reply)
         {"BEHIND", "state", cell_behind},
         {"SKIPPED", "skipped", cli_cell_count, .in = "state"},
         {"WHY", "state", cell_why, .blank = "-"},
-        {0},
+        {},
     };
 
     cli_table_list(columns, json_object_get(reply, "webhooks"));
@@ -181,10 +181,10 @@ static void print_webhook(const json_t *webhook)
         {"DONE UP TO", "cursor", .in = "state", .at_terminal = "CURSOR"},
         {"NEWEST EVENT", "newest", .in = "state"},
         {"LOST EVENTS", "dropped", cell_dropped, .in = "state"},
-        {0},
+        {},
     };
     static const struct cli_column skipped_columns[] = {
-        {"SKIPPED EVENT", "id"}, {"WHEN", "time", cli_cell_time}, {"WHY", "why"}, {0}};
+        {"SKIPPED EVENT", "id"}, {"WHEN", "time", cli_cell_time}, {"WHY", "why"}, {}};
     const json_t *skipped = json_object_get(json_object_get(webhook, "state"), "skipped");
 
     cli_fields_print(fields, webhook);
@@ -258,15 +258,15 @@ static bool is_name(const char *text)
     "  --secret-header HEADER          also send that secret in this header\n"                     \
     "  --paused yes|no                 with yes, queue events until you set it to no\n"
 
-static const struct cli_option create_options[] = {OPTIONS, {0}};
+static const struct cli_option create_options[] = {OPTIONS, {}};
 static const struct cli_option update_options[] = {
     OPTIONS,
     EDIT_LIST_OPTIONS("events", given.events),
     EDIT_LIST_OPTIONS("repositories", given.repositories),
     EDIT_UNSET_OPTION,
-    {0},
+    {},
 };
-static const struct cli_option resend_options[] = {CLI_OPTION("--after", given.after), {0}};
+static const struct cli_option resend_options[] = {CLI_OPTION("--after", given.after), {}};
 
 const struct cli_command cli_webhook_commands[] = {
     {"webhook list", CLI_NEW, "list webhooks and their pending events",
@@ -316,5 +316,5 @@ const struct cli_command cli_webhook_commands[] = {
      "Example:\n"
      "  caisson webhook resend argo --after 5f0c9a1e7b3d4c62a08e91d37c5b24f6-1040\n",
      CLI_ACTION(run_resend, ONE_WEBHOOK, resend_options, .changes = true)},
-    {0},
+    {},
 };

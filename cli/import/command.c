@@ -114,7 +114,7 @@ static const struct cli_option options[] = {
     CLI_OPTION("--in-place", given.order.is_in_place),
     CLI_OPTION("--from-backup", given.place),
     CLI_OPTION("--backup", given.backup),
-    {0},
+    {},
 };
 
 static const struct cli_option old_options[] = {
@@ -122,7 +122,7 @@ static const struct cli_option old_options[] = {
     CLI_OLD_OPTION("--only", given.order.only),
     CLI_OLD_OPTION("--overwrite", given.order.is_overwriting),
     CLI_OLD_OPTION("--access", given.is_access),
-    {0},
+    {},
 };
 
 #define NAME_A_SOURCE "specify one source: a URL, a directory or a file"
@@ -135,5 +135,5 @@ const struct cli_command cli_import_commands[] = {
         "Exit codes: 0 if everything was imported; 1 if something could not be copied; 3\n"
         "if a release is waiting for approval; 4 if an image in this cluster is newer.\n",
         CLI_ACTION(run, {1, 1, NAME_A_SOURCE}, old_options, .changes = true)),
-    {0},
+    {},
 };

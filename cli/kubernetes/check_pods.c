@@ -291,7 +291,7 @@ static int judge_without_answer(const struct plan *plan)
 
 static int run(const struct cli_args *args)
 {
-    struct plan plan = {0};
+    struct plan plan = {};
     int code = read_plan(&plan);
     json_t *cluster;
 
@@ -325,7 +325,7 @@ static const struct cli_option options[] = {
     CLI_OPTION("--cluster-id-file", given.id_file),
     CLI_DURATION_OPTION("--wait", given.wait),
     CLI_CLIENT_OPTIONS(given.client),
-    {0},
+    {},
 };
 
 /* Standalone, because a login or a CA that does not exist yet must not stop a first install. */
@@ -333,5 +333,5 @@ const struct cli_command cli_check_pods_commands[] = {
     {"cluster check-pods", CLI_NEW, "check that each node keeps its pod", usage,
      CLI_ACTION(run, CLI_NONE("cluster check-pods"), options, .is_standalone = true,
                 .has_no_results = true, .is_hidden = true)},
-    {0},
+    {},
 };

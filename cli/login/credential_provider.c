@@ -57,7 +57,7 @@ static int exchange(const struct kubelet_request *request, const char *ca_file)
 static const struct cli_option options[] = {
     CLI_OPTION("--server", given.server),
     CLI_OPTION("--ca-file", given.ca_file),
-    {0},
+    {},
 };
 
 static int run(const struct cli_args *args)
@@ -78,5 +78,5 @@ const struct cli_command cli_provider_commands[] = {
      CLI_ACTION(
          run, {0, 0, "this command accepts no arguments: it reads the request from standard input"},
          options, .is_standalone = true, .has_no_results = true, .is_hidden = true)},
-    {0},
+    {},
 };

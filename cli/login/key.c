@@ -84,7 +84,7 @@ static const struct cli_id_kind key_ids = {"key", "key list", "name"};
 
 static void print_keys(const json_t *body)
 {
-    static const struct cli_column columns[] = {COLUMNS, {0}};
+    static const struct cli_column columns[] = {COLUMNS, {}};
 
     cli_table_list(columns, json_object_get(body, "keys"));
 }
@@ -96,7 +96,7 @@ static int run_list(const struct cli_args *args)
 
 static int run_show(const struct cli_args *args)
 {
-    static const struct cli_column fields[] = {COLUMNS, {"Limits", "limits", cli_cell_grants}, {0}};
+    static const struct cli_column fields[] = {COLUMNS, {"Limits", "limits", cli_cell_grants}, {}};
     json_t *keys, *key;
     int code = fetch_keys(args->client, args->items[0], &keys, &key);
 
@@ -134,9 +134,9 @@ static const struct cli_option create_options[] = {CLI_DURATION_OPTION("--for", 
                                                    CLI_OPTION("--limit", given.limits),
                                                    CLI_OPTION("--source", given.provider),
                                                    CLI_OPTION("--device", given.is_elsewhere),
-                                                   {0}};
+                                                   {}};
 static const struct cli_option add_options[] = {
-    CLI_OPTION("--expires", given.life), CLI_OPTION("--limit", given.limits), {0}};
+    CLI_OPTION("--expires", given.life), CLI_OPTION("--limit", given.limits), {}};
 
 /* Alone, so that it can go to a file. */
 static void print_secret(const json_t *answer)
@@ -298,5 +298,5 @@ const struct cli_command cli_key_commands[] = {
                      CLI_ACTION(run_put, ONE_PLACE, add_options, .changes = true)),
     CLI_OLD_SPELLING("key remove", "key delete", "",
                      CLI_ACTION(run_remove, {1, 1, NAME_A_KEY, is_key_name}, .changes = true)),
-    {0},
+    {},
 };

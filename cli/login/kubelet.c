@@ -56,7 +56,7 @@ int kubelet_read(struct kubelet_request *out)
 {
     const char *version, *image;
 
-    *out = (struct kubelet_request){0};
+    *out = (struct kubelet_request){};
     if (read_document(&out->document) != CLI_OK) {
         return CLI_FAILED;
     }

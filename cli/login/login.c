@@ -96,7 +96,7 @@ static const struct cli_option login_options[] = {
     CLI_OPTION("--audience", given.audience),
     CLI_OPTION("--source", given.provider),
     CLI_OPTION("--device", given.is_elsewhere),
-    {0},
+    {},
 };
 
 /* A login is stored for the host of image names, so the node on this machine must be verified by
@@ -364,5 +364,5 @@ const struct cli_command cli_login_commands[] = {
     {"login", CLI_KEPT, "log in to a registry, for caisson, docker and podman", login_usage,
      CLI_ACTION(run_login, {0, 1, "specify one registry: caisson login registry.example.com"},
                 login_options, .is_standalone = true)},
-    {0},
+    {},
 };

@@ -150,7 +150,7 @@ static int run_logout(const struct cli_args *args)
 static const struct cli_option options[] = {
     CLI_OPTION("--server", given.server),
     CLI_OPTION("--ca-file", given.ca_file),
-    {0},
+    {},
 };
 
 const struct cli_command cli_logout_commands[] = {
@@ -168,5 +168,5 @@ const struct cli_command cli_logout_commands[] = {
      "  caisson logout registry.example.com\n",
      CLI_ACTION(run_logout, {0, 1, "specify one registry: caisson logout registry.example.com"},
                 options, .is_standalone = true)},
-    {0},
+    {},
 };

@@ -47,7 +47,7 @@ static void print_person(const json_t *person)
         {.heading = "ENDS", .key = "expires", .cell = cell_end, .at_terminal = "EXPIRES"},
         {.heading = "GROUPS", .key = "groups", .cell = cli_cell_list},
         {.heading = "ADMINISTRATOR", .key = "administrator", .cell = cli_cell_yes},
-        {0},
+        {},
     };
     static const char *const headings[] = {"GRANT", "ACTIONS", "WHERE", "THROUGH"};
     const json_t *grants = json_object_get(person, "grants");
@@ -130,5 +130,5 @@ const struct cli_command cli_whoami_commands[] = {
      "Example:\n"
      "  caisson whoami\n",
      CLI_ACTION(run_whoami, CLI_NONE("whoami"))},
-    {0},
+    {},
 };

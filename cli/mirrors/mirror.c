@@ -65,7 +65,7 @@ static void print_mirrors(const json_t *body)
         {"TAGS", "tags", cli_cell_number, .in = "state"},
         {"AGE", "lag_seconds", cli_cell_seconds, .in = "state", .old_cell = old_age_cell},
         {"STATE", "state", state_cell},
-        {0},
+        {},
     };
 
     cli_table_list(columns, json_object_get(body, "mirrors"));
@@ -99,7 +99,7 @@ static void print_looks(const json_t *lists, const json_t *state)
         {"NEW", "images", cli_cell_number},
         {"LAST LOOK", "time", cli_cell_time, .at_terminal = "LAST CHECK"},
         {"STATE", .cell = sync_cell},
-        {0},
+        {},
     };
     uint64_t complete_ms = cli_time_of(json_object_get(state, "complete"));
     const char *complete = complete_ms != 0 ? CLI_TIME(complete_ms) : "",
@@ -161,7 +161,7 @@ static void print_mirror(const json_t *mirror)
         {"PLATFORMS", "platforms", cli_cell_list},
         {"EVERY", "every"},
         {"BUDGET", "budget", cli_cell_number, .absent = ""},
-        {0},
+        {},
     };
     const json_t *state = json_object_get(mirror, "state");
 
@@ -217,7 +217,7 @@ static const struct edit_member members[] = {
     {"platform", "platforms", .list = &given.platforms},
     {"every", "every", &given.every},
     {"budget", "budget", &given.budget, EDIT_NUMBER},
-    {0},
+    {},
 };
 
 static int prepare(struct setting_call *call)
@@ -299,7 +299,7 @@ static const struct cli_option create_options[] = {
     CLI_OPTION("--tags", given.tags.all),
     CLI_OPTION("--deny-tags", given.denied.all),
     CLI_OPTION("--platform", given.platforms.all),
-    {0},
+    {},
 };
 static const struct cli_option update_options[] = {
     OPTIONS,
@@ -308,7 +308,7 @@ static const struct cli_option update_options[] = {
     EDIT_LIST_OPTIONS("deny-tags", given.denied),
     EDIT_LIST_OPTIONS("platform", given.platforms),
     EDIT_UNSET_OPTION,
-    {0},
+    {},
 };
 
 static const char create_usage[] =
@@ -375,5 +375,5 @@ const struct cli_command cli_mirror_commands[] = {
         "The exit code is 1 if a repository's last check failed, or no tag is selected.\n",
         CLI_ACTION(run_status, ONE_MIRROR)),
     CLI_OLD_SPELLING("mirror remove", "mirror delete", "", CLI_SETTING(delete, mirror, ONE_MIRROR)),
-    {0},
+    {},
 };

@@ -511,12 +511,12 @@ static const struct cli_option options[] = {
     CLI_OPTION("--machine", given.labels.machine),
     CLI_OPTION("--zone-label", given.labels.zone_label),
     CLI_OPTION("--voters", given.labels.voters),
-    {0},
+    {},
 };
 
 const struct cli_command cli_prepare_commands[] = {
     {"cluster prepare", CLI_NEW, "bootstrap, join or recover before a pod starts", usage,
      CLI_ACTION(run_prepare, CLI_NONE("cluster prepare"), options, .is_standalone = true,
                 .changes = true, .has_no_results = true)},
-    {0},
+    {},
 };

@@ -22,7 +22,7 @@ const struct cli_word cli_single_words[] = {
     {"Watch", "status", "cluster status"},
     {"Watch", "doctor", NULL},
     {"Watch", "health", NULL},
-    {0},
+    {},
 };
 
 const struct cli_word cli_nouns[] = {
@@ -74,7 +74,7 @@ const struct cli_word cli_nouns[] = {
     {"Records", "webhook", "an HTTP endpoint that receives events"},
     {"Records", "statistics", "storage, pushes, pulls and releases over time"},
     {"Records", "request", "an HTTP request that a node has handled"},
-    {0},
+    {},
 };
 
 const struct cli_word *cli_word_find(const struct cli_word *table, const char *text)

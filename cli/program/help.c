@@ -52,7 +52,7 @@ const struct cli_variable_help cli_variables_help[] = {
     {"XDG_STATE_HOME", "Where the server of the last login is stored; default: ~/.local/state."},
     {"XDG_RUNTIME_DIR", "Where login keys are stored; default: XDG_STATE_HOME."},
     {"TMPDIR", "Where backups and transfers write temporary files; default: /var/tmp."},
-    {0},
+    {},
 };
 
 /* Print the heading of a word's section, unless it is the last one printed. */

@@ -44,7 +44,7 @@ const struct cli_command cli_program_commands[] = {
      "  caisson completion bash > ~/.local/share/bash-completion/completions/caisson\n",
      CLI_ACTION(run_completion, {1, 1, "specify the shell: bash, zsh or fish"},
                 .is_standalone = true, .has_no_results = true)},
-    {0},
+    {},
 };
 
 /* argv[i], unless that is an option or the end. */
@@ -209,7 +209,7 @@ static int run_command(int n_all, char **all)
  * CAISSON_CHECK_PODS has the options of the check, with spaces between them. */
 static int run_check_pods(const char *options)
 {
-    char *words[CHECK_PODS_WORDS_MAX + 1] = {0};
+    char *words[CHECK_PODS_WORDS_MAX + 1] = {};
     char line[1024], *rest;
     int n = 0;
 

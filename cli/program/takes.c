@@ -240,7 +240,7 @@ static void drop_untold(const struct cli_command *command, struct cli_takes *tak
 
 void cli_takes_read(const struct cli_command *command, struct cli_takes *takes)
 {
-    *takes = (struct cli_takes){0};
+    *takes = (struct cli_takes){};
     take_tables(command->action, takes);
     read_words(command->usage, takes);
     drop_untold(command, takes);

@@ -136,7 +136,7 @@ const struct cli_topic cli_topics[] = {
     {"gates", "the types of gates, each with an example", print_gates},
     {"patterns", "how to select repositories with * and **", print_patterns},
     {"exit-codes", "what each exit code means", print_exit_codes},
-    {0},
+    {},
 };
 
 const struct cli_topic *cli_topic_named(const char *name)

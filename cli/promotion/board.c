@@ -156,7 +156,7 @@ static void print_promotions(const char *title, const json_t *list)
         {"NEEDS", .cell = needs_cell},
         {"AGE", "created", cli_cell_age, .is_minor = true},
         {"BY", "requester", .is_minor = true},
-        {0},
+        {},
     };
 
     if (json_array_size(list) > 0) {

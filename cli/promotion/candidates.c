@@ -61,7 +61,7 @@ static void print_list(const json_t *body)
         {"IN", "stages", stages_cell},
         {"SINCE", "time", cli_cell_time, .is_minor = true},
         {"NAME", "name"},
-        {0},
+        {},
     };
     json_t *list = json_object_get(body, "candidates");
 
@@ -185,7 +185,7 @@ static int run_show(const struct cli_args *args)
     "\n"                                                                                           \
     "  --pipeline NAME   only this pipeline; default: all\n"
 
-static const struct cli_option options[] = {CLI_OPTION("--pipeline", given.pipeline), {0}};
+static const struct cli_option options[] = {CLI_OPTION("--pipeline", given.pipeline), {}};
 static const struct cli_action list_action = {run_list, .options = options};
 
 const struct cli_command cli_candidate_commands[] = {
@@ -204,5 +204,5 @@ const struct cli_command cli_candidate_commands[] = {
      CLI_ACTION(run_show, {1, 1, "specify one candidate by its id: see caisson candidate list"},
                 options)},
     CLI_OLD_SPELLING("candidates", "candidate list", "", &list_action),
-    {0},
+    {},
 };

@@ -20,7 +20,7 @@ static void print_list(const json_t *body)
         {"TIME", "time", cli_cell_time, .is_minor = true},
         {"URL", "url", .is_minor = true},
         {"REASON", "description"},
-        {0},
+        {},
     };
 
     cli_table_list(columns, json_object_get(body, "statuses"));
@@ -88,14 +88,14 @@ static const struct cli_option options[] = {
     REPORT_OPTIONS,
     CLI_OPTION("--reason", given.reason),
     CLI_DURATION_OPTION("--for", given.lifetime),
-    {0},
+    {},
 };
 
 static const struct cli_option released_options[] = {
     REPORT_OPTIONS,
     CLI_OPTION("--description", given.reason),
     CLI_OPTION("--ttl", given.lifetime),
-    {0},
+    {},
 };
 
 const struct cli_command cli_check_commands[] = {
@@ -124,5 +124,5 @@ const struct cli_command cli_check_commands[] = {
      CLI_ACTION(run_create, ONE_IMAGE, options, .changes = true)},
     CLI_OLD_SPELLING("status-check", "check create", "",
                      CLI_ACTION(run_list_or_create, ONE_IMAGE, released_options, .changes = true)),
-    {0},
+    {},
 };

@@ -342,16 +342,16 @@ static int run_cancel(const struct cli_args *args)
 #define ALONE_OPTION   CLI_OPTION("--no-linked", given.is_alone)
 #define GATE_OPTION    CLI_OPTION("--gate", given.gates)
 
-static const struct cli_option vote_options[] = {REASON_OPTION, PLAN_OPTION, ALONE_OPTION, {0}};
+static const struct cli_option vote_options[] = {REASON_OPTION, PLAN_OPTION, ALONE_OPTION, {}};
 static const struct cli_option released_vote_options[] = {
-    REASON_OPTION, PLAN_OPTION, ALONE_OPTION, COMMENT_OPTION, {0}};
+    REASON_OPTION, PLAN_OPTION, ALONE_OPTION, COMMENT_OPTION, {}};
 static const struct cli_option cancel_options[] = {
-    REASON_OPTION, ALONE_OPTION, COMMENT_OPTION, CLI_OLD_OPTION("--plan", given.plan), {0}};
+    REASON_OPTION, ALONE_OPTION, COMMENT_OPTION, CLI_OLD_OPTION("--plan", given.plan), {}};
 static const struct cli_option override_options[] = {
     GATE_OPTION, CLI_OPTION("--freeze", given.freeze),         REASON_OPTION,
-    PLAN_OPTION, CLI_DURATION_OPTION("--for", given.lifetime), {0}};
+    PLAN_OPTION, CLI_DURATION_OPTION("--for", given.lifetime), {}};
 static const struct cli_option released_override_options[] = {
-    GATE_OPTION, REASON_OPTION, PLAN_OPTION, CLI_OPTION("--ttl", given.lifetime), {0}};
+    GATE_OPTION, REASON_OPTION, PLAN_OPTION, CLI_OPTION("--ttl", given.lifetime), {}};
 
 #define OVERRIDE_ARITY                                                                             \
     {1, 1, "specify one promotion, the gates with --gate or --freeze, and a reason with --reason"}
@@ -414,5 +414,5 @@ const struct cli_command cli_decision_commands[] = {
     CLI_OLD_SPELLING(
         "override", "promotion override", EXIT_CODES,
         CLI_ACTION(run_override, OVERRIDE_ARITY, released_override_options, .changes = true)),
-    {0},
+    {},
 };

@@ -97,7 +97,7 @@ static void print_list(const json_t *body)
         {"UNTIL", "until", cli_cell_time, .absent = "(no end)"},
         {"BY", "by", .is_minor = true},
         {"REASON", "reason"},
-        {0},
+        {},
     };
     const json_t *list = json_object_get(body, "holds");
 
@@ -132,7 +132,7 @@ static int show(const struct cli_args *args, const json_t *holds)
         {"UNTIL", "until", cli_cell_time, .absent = "(no end)"},
         {"BY", "by"},
         {"REASON", "reason"},
-        {0},
+        {},
     };
     json_t *hold;
     int code = cli_id_find(&hold_ids, holds, args->items[0], &hold);
@@ -817,16 +817,16 @@ static const struct cli_option create_options[] = {
     CLI_OPTION("--repositories", given.repositories),
     CLI_OPTION("--all", given.all),
     END_OPTIONS,
-    {0},
+    {},
 };
-static const struct cli_option freeze_options[] = {PIPELINE_OPTION, END_OPTIONS, {0}};
+static const struct cli_option freeze_options[] = {PIPELINE_OPTION, END_OPTIONS, {}};
 static const struct cli_option quarantine_options[] = {
     CLI_OPTION("--block-pull", given.blocks_pull),
     CLI_OPTION("--repositories", given.repositories),
     END_OPTIONS,
-    {0}};
-static const struct cli_option unfreeze_options[] = {PIPELINE_OPTION, REASON_OPTION, {0}};
-static const struct cli_option lift_options[] = {REASON_OPTION, {0}};
+    {}};
+static const struct cli_option unfreeze_options[] = {PIPELINE_OPTION, REASON_OPTION, {}};
+static const struct cli_option lift_options[] = {REASON_OPTION, {}};
 
 static const struct cli_action list_action = {run_list};
 static const struct cli_action delete_action = {run_delete, ONE_HOLD, lift_options,
@@ -898,5 +898,5 @@ const struct cli_command cli_hold_commands[] = {
     CLI_OLD_SPELLING("freeze lift", "hold delete", "", &delete_action),
     CLI_OLD_SPELLING("quarantine", "image quarantine", "", &quarantine_action),
     CLI_OLD_SPELLING("quarantine lift", "image unquarantine", "", &unquarantine_action),
-    {0},
+    {},
 };

@@ -240,7 +240,7 @@ static const struct cli_option options[] = {
     CLI_DURATION_OPTION("--at", given.at),
     CLI_OPTION("--strict", given.is_strict),
     CLI_OPTION("--leading", given.wants_leader),
-    {0},
+    {},
 };
 
 static const struct cli_action action = {run_lock, ONE_STAGE, options};
@@ -268,5 +268,5 @@ const struct cli_command cli_lockfile_commands[] = {
      "  caisson stage lockfile prod --leading --format env > images.env\n",
      &action},
     CLI_OLD_SPELLING("lock", "stage lockfile", "", &action),
-    {0},
+    {},
 };

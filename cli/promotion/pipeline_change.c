@@ -237,12 +237,12 @@ static int run_reject(const struct cli_args *args)
     return run(args, "reject", given.revision);
 }
 
-static const struct cli_option show_options[] = {CLI_OPTION("--revision", given.revision), {0}};
+static const struct cli_option show_options[] = {CLI_OPTION("--revision", given.revision), {}};
 
 static const struct cli_option decide_options[] = {
     CLI_OPTION("--revision", given.revision),
     CLI_OPTION("--all", given.is_all),
-    {0},
+    {},
 };
 
 const struct cli_command cli_pipeline_change_commands[] = {
@@ -276,5 +276,5 @@ const struct cli_command cli_pipeline_change_commands[] = {
      CLI_ACTION(run_reject, ONE_PIPELINE, decide_options, .changes = true)},
     CLI_OLD_SPELLING("pipeline change", "pipeline show", "",
                      CLI_ACTION(run_change, ONE_PIPELINE, show_options)),
-    {0},
+    {},
 };

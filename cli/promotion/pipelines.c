@@ -45,7 +45,7 @@ static void print_pipelines(const json_t *body)
         {"NUMBER", "number", cli_cell_number, .is_minor = true},
         {"CHANGED", "changed", cli_cell_age, .old_cell = cli_cell_time},
         {"BY", "by", .is_minor = true},
-        {0},
+        {},
     };
     const json_t *list = json_object_get(body, "pipelines");
 
@@ -72,7 +72,7 @@ static void print_history(const json_t *body)
         {"REVISION", "revision", cli_cell_short},
         {"CHANGED", "changed", cli_cell_time},
         {"BY", "by"},
-        {0},
+        {},
     };
 
     cli_limited_list(columns, json_object_get(body, "revisions"), NULL);
@@ -102,7 +102,7 @@ static const struct cli_option show_options[] = {
     CLI_OPTION("--number", given.number),
     CLI_OPTION("--pending", given.is_pending),
     CLI_OPTION("--revision", given.revision),
-    {0},
+    {},
 };
 
 static int run_show(const struct cli_args *args)
@@ -180,7 +180,7 @@ static const char update_usage[] =
 static const struct cli_option file_options[] = {
     CLI_OPTION("-f", given.file),
     CLI_OPTION("--file", given.file),
-    {0},
+    {},
 };
 
 #define ONE_FILE {0, 1, "specify the pipeline file with -f FILE", cli_is_pipeline_name}
@@ -250,5 +250,5 @@ const struct cli_command cli_pipelines_commands[] = {
      CLI_ACTION(run_update, ONE_FILE, file_options, .changes = true)},
     {"pipeline delete", CLI_NEW, "delete a pipeline, but not its images", delete_usage,
      CLI_ACTION(run_delete, ONE_PIPELINE, .changes = true)},
-    {0},
+    {},
 };

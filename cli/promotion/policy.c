@@ -106,7 +106,7 @@ static int run_lint(const struct cli_args *args)
 static void print_test(const json_t *body)
 {
     static const struct cli_column columns[] = {
-        {"PROMOTION", "id"}, {"TO", "to"}, {"NOW", "now"}, {"THEN", "then"}, {"WHY", "code"}, {0},
+        {"PROMOTION", "id"}, {"TO", "to"}, {"NOW", "now"}, {"THEN", "then"}, {"WHY", "code"}, {},
     };
     const json_t *list = json_object_get(body, "open");
 
@@ -210,13 +210,13 @@ static const struct cli_option lint_options[] = {
     CLI_CLIENT_OPTIONS(given.unused),
     CLI_OPTION("-f", given.file),
     CLI_OPTION("--file", given.file),
-    {0},
+    {},
 };
 
 static const struct cli_option file_options[] = {
     CLI_OPTION("-f", given.file),
     CLI_OPTION("--file", given.file),
-    {0},
+    {},
 };
 
 #define ONE_FILE {0, 1, "specify exactly one file"}
@@ -229,5 +229,5 @@ const struct cli_command cli_pipeline_commands[] = {
     CLI_OLD_SPELLING("policy test", "apply", "", CLI_ACTION(run_test, ONE_FILE, file_options)),
     CLI_OLD_SPELLING("policy lint", "config lint", "Exit codes: 0 valid, 2 invalid.\n",
                      CLI_ACTION(run_lint, ONE_FILE, lint_options, .is_standalone = true)),
-    {0},
+    {},
 };

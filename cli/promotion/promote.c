@@ -355,9 +355,9 @@ static int run_create(const struct cli_args *args)
         CLI_OPTION("--repositories", given.all.repositories),                                      \
         CLI_OPTION("--evidence", given.is_sync)
 
-static const struct cli_option options[] = {OPTIONS, {0}};
+static const struct cli_option options[] = {OPTIONS, {}};
 static const struct cli_option released_options[] = {
-    OPTIONS, CLI_OLD_OPTION("--key", given.key), CLI_OLD_OPTION("--set", given.set), {0}};
+    OPTIONS, CLI_OLD_OPTION("--key", given.key), CLI_OLD_OPTION("--set", given.set), {}};
 
 #define HELP(name)                                                                                 \
     "Usage: caisson " name " IMAGE... [OPTIONS]\n"                                                 \
@@ -397,5 +397,5 @@ const struct cli_command cli_promote_commands[] = {
      CLI_ACTION(run_create, ARITY, options, .changes = true)},
     {"promote", CLI_KEPT, "promote images to the next stage", HELP("promote"),
      CLI_ACTION(run_create, ARITY, released_options, .changes = true)},
-    {0},
+    {},
 };

@@ -120,7 +120,7 @@ static void detail_cell(struct cli_table *table, const json_t *gate)
 static void print_gates(const json_t *gates)
 {
     static const struct cli_column columns[] = {
-        {"GATE", "id"}, {"RESULT", "result"}, {"WHY", NULL, detail_cell}, {0}};
+        {"GATE", "id"}, {"RESULT", "result"}, {"WHY", NULL, detail_cell}, {}};
 
     cli_table_list(columns, gates);
     for (size_t i = 0; i < json_array_size(gates); i++) {
@@ -321,7 +321,7 @@ void cli_promotion_print(const json_t *promotion)
         {"STAGES", .cell = cli_promotion_stages_cell},
         {"STATE", "state"},
         {"ASKED BY", "requester", .at_terminal = "REQUESTED BY"},
-        {0},
+        {},
     };
     struct cli_table table;
 

@@ -379,7 +379,7 @@ static int create(const struct cli_client *client, json_t *body, const char *key
     char made[KEY_HEX_MAX];
     const struct cli_call call = {"POST", "/api/v1/promotions", body,
                                   .idempotency_key = key != NULL ? key : made};
-    struct cli_reply reply = {0};
+    struct cli_reply reply = {};
     const json_t *linked;
     uint64_t began_ms = clock_monotonic_ms(), server_ms = SERVER_MS, spent_ms;
     bool is_first = false;

@@ -99,7 +99,7 @@ static int print_findings(const struct cli_args *args)
 static const struct cli_option receipt_options[] = {
     CLI_OPTION("--scans", given.scans),
     CLI_OPTION("--findings", given.findings),
-    {0},
+    {},
 };
 
 static int run_receipt(const struct cli_args *args)
@@ -214,7 +214,7 @@ static void print_list(const json_t *body)
         {"STATE", .cell = state_and_waits_cell},
         {"AGE", "created", cli_cell_age},
         {"BY", "requester", .is_minor = true},
-        {0},
+        {},
     };
     static const struct cli_column columns[] = {
         {"PROMOTION", "id"},
@@ -224,7 +224,7 @@ static void print_list(const json_t *body)
         {"WAITS FOR", .cell = waits_cell},
         {"BY", "requester", .is_minor = true},
         {"REASON", "reason", .is_minor = true},
-        {0},
+        {},
     };
     const json_t *list = json_object_get(body, "promotions");
 
@@ -253,7 +253,7 @@ static void print_released_list(const json_t *body)
         {"STATE", "state"},
         {"IMAGE", .cell = target_cell},
         {"ASKED BY", "requester", .at_terminal = "REQUESTED BY"},
-        {0},
+        {},
     };
 
     cli_limited_list(columns, json_object_get(body, "promotions"), given.limit);
@@ -343,7 +343,7 @@ static int put_open_first(const struct cli_client *client, struct cli_call call,
 static const struct cli_option list_options[] = {
     CLI_OPTION("--pipeline", given.pipeline),    CLI_OPTION("--stage", given.stage),
     CLI_DURATION_OPTION("--since", given.since), CLI_OPTION("--state", given.state),
-    CLI_OPTION("--limit", given.limit),          {0},
+    CLI_OPTION("--limit", given.limit),          {},
 };
 
 static int run_list(const struct cli_args *args)
@@ -441,5 +441,5 @@ const struct cli_command cli_promotion_commands[] = {
      &receipt_action},
     CLI_OLD_SPELLING("promotions", "promotion list", "", &list_action),
     CLI_OLD_SPELLING("receipt", "promotion receipt", "", &receipt_action),
-    {0},
+    {},
 };

@@ -603,9 +603,9 @@ static int run_rollback(const struct cli_args *args)
         CLI_DURATION_OPTION("--wait", given.wait), CLI_OPTION("--idempotency-key", given.key),     \
         CLI_OPTION("--delete-tags", given.deletes_tags)
 
-static const struct cli_option options[] = {OPTIONS, {0}};
+static const struct cli_option options[] = {OPTIONS, {}};
 static const struct cli_option released_options[] = {
-    OPTIONS, CLI_OLD_OPTION("--image", given.repository), CLI_OLD_OPTION("--key", given.key), {0}};
+    OPTIONS, CLI_OLD_OPTION("--image", given.repository), CLI_OLD_OPTION("--key", given.key), {}};
 
 #define HELP(name)                                                                                 \
     "Usage: caisson " name " STAGE|REPOSITORY|IMAGE [OPTIONS]\n"                                   \
@@ -640,5 +640,5 @@ const struct cli_command cli_rollback_commands[] = {
      HELP("stage rollback"), CLI_ACTION(run_rollback, ONE_PLACE, options, .changes = true)},
     {"rollback", CLI_KEPT, "roll back a stage or image to an earlier revision", HELP("rollback"),
      CLI_ACTION(run_rollback, ONE_PLACE, released_options, .changes = true)},
-    {0},
+    {},
 };

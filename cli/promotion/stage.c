@@ -79,7 +79,7 @@ static int run_list(const struct cli_args *args)
         {"REPOSITORIES", "repositories"},
         {"FROM", NULL, sources_cell, .is_minor = true},
         {"GATES", "gates", cli_cell_list, .blank = "-"},
-        {0},
+        {},
     };
     const struct cli_call call = {.method = "GET", .path = "/api/v1/pipelines"};
     json_t *list = json_array(), *result = json_pack("{s:o}", "stages", list), *answer, *pipeline;
@@ -249,7 +249,7 @@ static void print_history(const json_t *body)
         {"BY", "requester", .is_minor = true},
         {"REASON", "reason", .is_minor = true},
         {cli_promotion_is_narrow() ? NULL : "PROMOTION", "promotion"},
-        {0},
+        {},
     };
 
     print_revisions(columns, body);
@@ -266,7 +266,7 @@ static void print_released_history(const json_t *body)
         {"PROMOTION", "promotion"},
         {"REASON", "reason"},
         CLI_PIPELINE_COLUMN,
-        {0},
+        {},
     };
 
     print_revisions(columns, body);
@@ -337,7 +337,7 @@ static void print_difference(const json_t *body)
         {"TAG", "tag"},
         {from, "left", side_cell, .absent = "-"},
         {to, "right", side_cell, .absent = "-"},
-        {0},
+        {},
     };
     const json_t *list = json_object_get(body, "differences");
 
@@ -417,22 +417,22 @@ static int run_diff(const struct cli_args *args)
 #define PIPELINE_OPTION CLI_OPTION("--pipeline", given.pipeline)
 #define PIPELINE_HELP "  --pipeline NAME     only this pipeline; default: all that have the stage\n"
 
-static const struct cli_option options[] = {PIPELINE_OPTION, {0}};
+static const struct cli_option options[] = {PIPELINE_OPTION, {}};
 static const struct cli_option show_options[] = {PIPELINE_OPTION,
                                                  CLI_OPTION("--revision", given.revision),
                                                  CLI_DURATION_OPTION("--at", given.at),
-                                                 {0}};
+                                                 {}};
 static const struct cli_option history_options[] = {PIPELINE_OPTION,
                                                     CLI_OPTION("-n", given.count),
                                                     CLI_OPTION("--limit", given.count),
                                                     CLI_OPTION("--before", given.before),
-                                                    {0}};
+                                                    {}};
 static const struct cli_option diff_options[] = {PIPELINE_OPTION,
                                                  CLI_OPTION("--services", given.wants_services),
                                                  CLI_OPTION("--tags", given.wants_tags),
                                                  CLI_OPTION("--repository", given.repository),
                                                  CLI_OPTION("--repositories", given.repositories),
-                                                 {0}};
+                                                 {}};
 
 #define TWO_STAGES {2, 2, "specify two stages: see caisson stage list", cli_is_pipeline_name}
 
@@ -497,5 +497,5 @@ const struct cli_command cli_stage_commands[] = {
     CLI_OLD_SPELLING("env", "stage show", "", &env_action),
     CLI_OLD_SPELLING("history", "stage history", "", &history_action),
     CLI_OLD_SPELLING("diff", "stage diff", "", &diff_action),
-    {0},
+    {},
 };

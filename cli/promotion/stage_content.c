@@ -132,7 +132,7 @@ static size_t print_current(const json_t *body)
         {"RELEASE", "release", state_cell, .absent = "-"},
         {"SINCE", "since", cli_cell_age, .is_minor = true},
         {"DIGEST", "digest", cli_cell_short, .is_minor = true},
-        {0},
+        {},
     };
     const json_t *repository, *image;
     struct cli_table table;

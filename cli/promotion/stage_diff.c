@@ -252,7 +252,7 @@ static void print_packages(const json_t *packages)
         {"PACKAGE", "name"},
         {"WAS", "before", cli_cell_list, .blank = "-"},
         {"BECOMES", "after", cli_cell_list, .blank = "-"},
-        {0},
+        {},
     };
     const char *platform = json_member_string(packages, "platform");
     char others[TEXT_MAX];
@@ -297,7 +297,7 @@ void cli_services_print(const json_t *document)
         {"COMMITS", .cell = commits_cell, .is_minor = true, .hides_unknown = true},
         {"ADDS", "vulnerabilities", added_cell, .absent = "unknown", .hides_unknown = true},
         {"FIXES", "vulnerabilities", fixed_cell, .absent = "unknown", .hides_unknown = true},
-        {0},
+        {},
     };
     const json_t *rows = json_object_get(document, "services"), *first = json_array_get(rows, 0);
 

@@ -458,13 +458,13 @@ static const struct cli_option report_options[] = {
     CLI_OPTION("--html", given.html),
     CLI_OPTION("--allow-incomplete", given.allows_incomplete),
     CLI_OPTION("--pipeline", given.pipeline),
-    {0},
+    {},
 };
 static const struct cli_option verify_options[] = {
     CLI_OPTION("--public-key", given.public_key),
     CLI_OPTION("--html", given.html),
     CLI_OPTION("--allow-incomplete", given.allows_incomplete),
-    {0},
+    {},
 };
 
 const struct cli_command cli_stage_report_commands[] = {
@@ -510,5 +510,5 @@ const struct cli_command cli_stage_report_commands[] = {
      "  caisson stage verify prod.json --public-key cluster.pub\n",
      CLI_ACTION(run_verify, {1, 1, "specify one file with a report or a receipt"}, verify_options,
                 .is_standalone = true)},
-    {0},
+    {},
 };

@@ -222,7 +222,7 @@ static int run_withdraw(const struct cli_args *args)
 static const struct cli_option options[] = {
     CLI_OPTION("--delete-tags", given.deletes_tags), CLI_OPTION("--reason", given.reason),
     CLI_DURATION_OPTION("--wait", given.wait),       CLI_OPTION("--pipeline", given.pipeline),
-    CLI_OPTION("--idempotency-key", given.key),      {0}};
+    CLI_OPTION("--idempotency-key", given.key),      {}};
 
 const struct cli_command cli_withdraw_commands[] = {
     {"image withdraw", CLI_NEW, "take a release out of a stage, or retire a service",
@@ -244,5 +244,5 @@ const struct cli_command cli_withdraw_commands[] = {
      "  caisson image withdraw test/shop/web:15.0.0 --reason 'meant 1.5.0'\n"
      "  caisson image withdraw prod/shop/fax --delete-tags\n",
      CLI_ACTION(run_withdraw, ONE_RELEASE, options, .changes = true)},
-    {0},
+    {},
 };

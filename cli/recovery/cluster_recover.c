@@ -174,7 +174,7 @@ void cli_recovery_print(const json_t *report)
 
 static void print_end(const struct cluster_recovery *recovery)
 {
-    struct node_identity identity = {0};
+    struct node_identity identity = {};
     struct reason why;
 
     if (recovery->is_check) {
@@ -246,7 +246,7 @@ static const struct cli_option options[] = {
     CLI_OPTION("--before", given.before),
     CLI_OPTION("--force", given.is_forced),
     CLI_DURATION_OPTION("--token-ttl", given.ttl),
-    {0},
+    {},
 };
 
 static int run_recover(const struct cli_args *args)
@@ -280,5 +280,5 @@ static int run_recover(const struct cli_args *args)
 const struct cli_command cli_recover_commands[] = {
     {"cluster recover", CLI_KEPT, "create a new cluster after the loss of most nodes", usage,
      CLI_ACTION(run_recover, .options = options, .is_standalone = true, .changes = true)},
-    {0},
+    {},
 };

@@ -84,7 +84,7 @@ static void print_nodes(const json_t *nodes)
         {"NODE", "node"},
         {"", "ok", ok_cell},
         {"PROBLEM", "trouble"},
-        {0},
+        {},
     };
     struct remote_nodes found;
 
@@ -107,7 +107,7 @@ static void print_check(const json_t *body)
         {"STEP", "step"},
         {"", "ok", ok_cell},
         {"RESULT", "text"},
-        {0},
+        {},
     };
 
     cli_table_list(columns, json_object_get(body, "steps"));
@@ -170,7 +170,7 @@ static void print_gone(const json_t *body)
         {"REPOSITORY", "repository"},
         {"TAG", "tag"},
         {"GONE SINCE", "since", cli_cell_time, .at_terminal = "DELETED SINCE"},
-        {0},
+        {},
     };
 
     cli_table_list(columns, json_object_get(body, "gone"));
@@ -202,7 +202,7 @@ static void print_wanted(const json_t *body)
         {"TIMES", "count", cli_cell_number},
         {"LAST", "last", cli_cell_time},
         {"PROMOTE IT WITH", .cell = remedy_cell},
-        {0},
+        {},
     };
 
     cli_table_list(columns, json_object_get(body, "wanted"));
@@ -360,12 +360,12 @@ static int run_freeze(const struct cli_args *args)
 
 static const struct cli_option tags_options[] = {CLI_OPTION("--deleted-upstream", given.lists_gone),
                                                  CLI_OPTION("--refused", given.lists_refused),
-                                                 {0}};
-static const struct cli_option block_options[] = {CLI_OPTION("--reason", given.reason), {0}};
+                                                 {}};
+static const struct cli_option block_options[] = {CLI_OPTION("--reason", given.reason), {}};
 static const struct cli_option drop_options[] = {
-    CLI_OPTION("--reason", given.reason), CLI_OPTION("--allow", given.is_allowed), {0}};
+    CLI_OPTION("--reason", given.reason), CLI_OPTION("--allow", given.is_allowed), {}};
 static const struct cli_option freeze_options[] = {
-    CLI_OPTION("--reason", given.reason), CLI_OLD_OPTION("--lift", given.is_lifted), {0}};
+    CLI_OPTION("--reason", given.reason), CLI_OLD_OPTION("--lift", given.is_lifted), {}};
 
 const struct cli_command cli_cached_commands[] = {
     {"remote test", CLI_NEW, "test a pull from the upstream registry",
@@ -439,5 +439,5 @@ const struct cli_command cli_cached_commands[] = {
                    {1, 2, "specify a remote and a digest, such as library/nginx@sha256:...",
                     remote_is_name},
                    drop_options, .changes = true)),
-    {0},
+    {},
 };

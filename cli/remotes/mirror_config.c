@@ -148,7 +148,7 @@ static const struct engine {
     void (*print)(const struct mirror *mirror);
 } engines[] = {{"containerd", print_containerd}, {"docker", print_docker},
                {"podman", print_podman},         {"cri-o", print_podman},
-               {"buildkit", print_buildkit},     {0}};
+               {"buildkit", print_buildkit},     {}};
 
 static const struct engine *find_engine(const char *name)
 {
@@ -225,5 +225,5 @@ const struct cli_command cli_mirror_config_commands[] = {
      "  caisson remote client-config containerd --server https://registry.example.com\n",
      &action},
     CLI_OLD_SPELLING("remote mirror-config", "remote client-config", "", &action),
-    {0},
+    {},
 };

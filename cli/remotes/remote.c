@@ -69,7 +69,7 @@ static void print_remotes(const json_t *body)
         {"SERVES", "serves", cli_cell_list, .blank = "-", .is_minor = true},
         {"SIZE", "bytes", cli_cell_size, .in = "state"},
         {"STATE", .cell = state_cell},
-        {0},
+        {},
     };
 
     cli_table_list(columns, json_object_get(body, "remotes"));
@@ -87,7 +87,7 @@ void remote_print_blocked(const json_t *list)
         {"SINCE", "time", cli_cell_time},
         {"BY", "by"},
         {"REASON", "reason"},
-        {0},
+        {},
     };
 
     cli_table_list(columns, list);
@@ -141,7 +141,7 @@ static void print_remote(const json_t *remote)
         {"TAGS", "tags", cli_cell_number, .in = "state"},
         {"SIZE", "bytes", cli_cell_size, .in = "state"},
         {"PUBLIC", "anonymous", cli_cell_yes, .in = "state"},
-        {0},
+        {},
     };
     const json_t *blocked = json_object_get(json_object_get(remote, "state"), "blocked");
 
@@ -194,7 +194,7 @@ static const struct edit_member members[] = {
     {"fixed", "fixed", .list = &given.fixed},
     {"allow", "allow", .list = &given.allow},
     {"deny", "deny", .list = &given.deny},
-    {0},
+    {},
 };
 
 /* Set an option such as "direct=false" or "keep.unused=90d". true, false, numbers and lists are
@@ -387,11 +387,8 @@ static int run_put(const struct cli_args *args)
     "                            images\n"                                                         \
     "  --keep-gone DURATION      how long to keep tags that were deleted upstream\n"
 
-static const struct cli_option create_options[] = {FIRST_OPTIONS,
-                                                   MORE_OPTIONS,
-                                                   LIST_OPTIONS,
-                                                   CLI_OPTION("--auth-host", given.auth_hosts.all),
-                                                   {0}};
+static const struct cli_option create_options[] = {
+    FIRST_OPTIONS, MORE_OPTIONS, LIST_OPTIONS, CLI_OPTION("--auth-host", given.auth_hosts.all), {}};
 static const struct cli_option update_options[] = {
     FIRST_OPTIONS,
     MORE_OPTIONS,
@@ -401,10 +398,10 @@ static const struct cli_option update_options[] = {
     EDIT_LIST_OPTIONS("allow", given.allow),
     EDIT_LIST_OPTIONS("deny", given.deny),
     EDIT_UNSET_OPTION,
-    {0},
+    {},
 };
 static const struct cli_option put_options[] = {
-    CLI_OPTION("-f", given.file), FIRST_OPTIONS, LIST_OPTIONS, CLI_OPTION("--set", given.set), {0}};
+    CLI_OPTION("-f", given.file), FIRST_OPTIONS, LIST_OPTIONS, CLI_OPTION("--set", given.set), {}};
 
 static const char create_usage[] =
     "Usage: caisson remote create NAME [OPTIONS]\n"
@@ -465,5 +462,5 @@ const struct cli_command cli_remote_commands[] = {
                      CLI_ACTION(run_put, {0, 1, "specify one remote, or a file with -f"},
                                 put_options, .changes = true, .setting = &remote)),
     CLI_OLD_SPELLING("remote remove", "remote delete", "", CLI_SETTING(delete, remote, ONE_REMOTE)),
-    {0},
+    {},
 };

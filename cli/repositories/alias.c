@@ -13,7 +13,7 @@ static void print_aliases(const json_t *body)
         {"OLD NAME", "name"},
         {"REPOSITORY", "repository"},
         {"UNTIL", "until", cli_cell_time, .absent = "-", .old_cell = cli_cell_minute},
-        {0},
+        {},
     };
 
     cli_table_list(columns, json_object_get(body, "aliases"));
@@ -59,5 +59,5 @@ const struct cli_command cli_alias_commands[] = {
      &delete_action},
     CLI_OLD_SPELLING("repository aliases", "alias list", "", &list_action),
     CLI_OLD_SPELLING("repository unalias", "alias delete", "", &delete_action),
-    {0},
+    {},
 };

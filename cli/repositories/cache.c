@@ -24,7 +24,7 @@ static const struct cli_column columns[] = {
     {"SIZE", "bytes", cli_cell_size, .absent = "-"},
     {"MAX SIZE", "max_bytes", cli_cell_size, .absent = "-"},
     {"TAGS", "tags", cli_cell_number},
-    {0},
+    {},
 };
 
 static void print_cache(const json_t *cache)
@@ -66,7 +66,7 @@ static int prepare(struct setting_call *call)
 {
     static const struct edit_member members[] = {
         {"bytes", "max_bytes", &given.size, EDIT_SIZE, .is_needed = true},
-        {0},
+        {},
     };
     json_t *body = call->change.call.body;
     int code = edit_by_pattern(call);
@@ -97,8 +97,8 @@ static int run_put(const struct cli_args *args)
 #define BYTES_HELP  "  --bytes SIZE   the maximum total size, such as 200GiB\n"
 
 static const struct cli_option create_options[] = {
-    CLI_OPTION("--bytes", given.size), CLI_OPTION("--force", given.is_forced), {0}};
-static const struct cli_option update_options[] = {CLI_OPTION("--bytes", given.size), {0}};
+    CLI_OPTION("--bytes", given.size), CLI_OPTION("--force", given.is_forced), {}};
+static const struct cli_option update_options[] = {CLI_OPTION("--bytes", given.size), {}};
 
 const struct cli_command cli_cache_commands[] = {
     {"cache list", CLI_KEPT, "list the caches and their sizes",
@@ -133,5 +133,5 @@ const struct cli_command cli_cache_commands[] = {
                                 {1, 1, "specify a repository pattern, and the size with --bytes"},
                                 create_options, .changes = true, .setting = &cache)),
     CLI_OLD_SPELLING("cache remove", "cache delete", "", CLI_SETTING(delete, cache, ONE_PATTERN)),
-    {0},
+    {},
 };

@@ -168,7 +168,7 @@ static void print_images(const json_t *document)
         {"PLATFORMS", "platforms", cli_cell_words, .blank = "-", .is_minor = true},
         {"SINCE", "since", cli_cell_age},
         {"BY", "by", .blank = "-", .is_minor = true},
-        {0},
+        {},
     };
 
     cli_limited_list(columns, json_object_get(document, "images"), given.limit);
@@ -255,7 +255,7 @@ static void print_findings(const json_t *document)
         {"RUNS IN", "runs_in", cli_cell_words, .blank = "-", .is_minor = true},
         {"MENDED BY", "mended_by", name_cell, .absent = "-", .at_terminal = "FIXED BY"},
         cli_exception_column(findings),
-        {0},
+        {},
     };
 
     cli_table_list(columns, findings);
@@ -311,7 +311,7 @@ static const struct cli_option list_options[] = {
     CLI_OPTION("--package", given.package),      CLI_OPTION("--limit", given.limit),
     CLI_OPTION("--stage", given.in.stage),       CLI_OPTION("--pipeline", given.in.pipeline),
     CLI_OPTION("--severity", given.in.severity), CLI_OPTION("--failing", given.in.is_failing),
-    CLI_OPTION("--all", given.in.is_all),        {0},
+    CLI_OPTION("--all", given.in.is_all),        {},
 };
 
 static int run_list(const struct cli_args *args)
@@ -512,5 +512,5 @@ const struct cli_command cli_image_commands[] = {
      "  caisson search web\n"
      "  caisson search CVE-2026-1111\n",
      CLI_ACTION(run_search, {1, 1, "specify one search text"})},
-    {0},
+    {},
 };

@@ -139,7 +139,7 @@ static void print_places(const json_t *body)
         {"TO", "to", cli_cell_time, .absent = "now"},
         {"BY", "by", .is_minor = true},
         {"STAGE", "stage", .blank = "-"},
-        {0},
+        {},
     };
     const json_t *promotion;
     size_t i;
@@ -245,7 +245,7 @@ static void print_image(const json_t *image)
         {"BUILT", "created", cli_cell_time, .in = "config", .absent = ""},
         {"COMMIT", "commit"},
         {"VULNERABILITIES", "vulnerabilities", cli_cell_vulnerabilities, .absent = ""},
-        {0},
+        {},
     };
     const json_t *list = json_object_get(json_object_get(image, "vulnerabilities"), "list");
 
@@ -328,5 +328,5 @@ const struct cli_command cli_image_show_commands[] = {
      "  caisson image show 4f53cda18c2b\n",
      &show_action},
     CLI_OLD_SPELLING("digest", "image show", "", &show_action),
-    {0},
+    {},
 };

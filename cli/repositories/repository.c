@@ -66,7 +66,7 @@ static void print_usage(const json_t *document)
         {"LAST PUSH", "pushed", cli_cell_time, .absent = "-", .old_cell = cli_cell_minute,
          .is_minor = true},
         {"LAST PULL", "pulled", cli_cell_time, .absent = "-", .old_cell = cli_cell_minute},
-        {0},
+        {},
     };
     const json_t *list = json_object_get(document, "repositories");
     struct cli_table table;
@@ -95,7 +95,7 @@ static void print_list(const json_t *document)
         {"NEWEST", "tag", .in = "newest", .blank = "-"},
         {"SINCE", "since", cli_cell_age, .in = "newest", .absent = "-", .is_minor = true},
         {"STAGE", "stage", .blank = "-", .is_minor = true},
-        {0},
+        {},
     };
 
     cli_table_list(columns, json_object_get(document, "repositories"));
@@ -108,7 +108,7 @@ static bool is_pattern(const char *text)
 
 #define PATTERN {0, 1, "specify at most one repository pattern, such as 'dev/**'", is_pattern}
 
-static const struct cli_option list_options[] = {CLI_OPTION("--usage", given.is_usage), {0}};
+static const struct cli_option list_options[] = {CLI_OPTION("--usage", given.is_usage), {}};
 
 static int run_list(const struct cli_args *args)
 {
@@ -143,7 +143,7 @@ static int run_show(const struct cli_args *args)
         {"PULLS", "pulls", cli_cell_number, .absent = ""},
         {"LAST PULL", "pulled", cli_cell_time, .absent = ""},
         {"DESCRIPTION", "description"},
-        {0},
+        {},
     };
     struct cli_image name;
     json_t *entry = NULL;
@@ -268,7 +268,7 @@ static int run_delete(const struct cli_args *args)
 static const struct cli_option rename_options[] = {
     CLI_DURATION_OPTION("--for", given.alias_for),
     CLI_OLD_OPTION("--alias-for", given.alias_for),
-    {0},
+    {},
 };
 
 static int run_rename(const struct cli_args *args)
@@ -327,5 +327,5 @@ const struct cli_command cli_repository_commands[] = {
     CLI_OLD_SPELLING("usage", "repository list",
                      "Use its --usage option to get the same columns.\n",
                      CLI_ACTION(run_list, PATTERN)),
-    {0},
+    {},
 };

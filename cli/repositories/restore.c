@@ -48,7 +48,7 @@ static void print_deleted(const json_t *document)
         {"SINCE", "time", cli_cell_time, .at_terminal = "DELETED"},
         {"BY", "by", .is_minor = true},
         {"CAN RETURN", "can_return", cli_cell_yes, .at_terminal = "RESTORABLE"},
-        {0},
+        {},
     };
     struct cli_table table;
     json_t *row, *shown = json_object(); /* The digests shown so far, as keys. */
@@ -365,11 +365,11 @@ static int run_restore(const struct cli_args *args)
                          : restore_repository(args, image.repository, since);
 }
 
-static const struct cli_option options[] = {CLI_DURATION_OPTION("--since", given.since), {0}};
+static const struct cli_option options[] = {CLI_DURATION_OPTION("--since", given.since), {}};
 static const struct cli_option old_options[] = {
     CLI_DURATION_OPTION("--since", given.since),
     CLI_OPTION("--list", given.is_list),
-    {0},
+    {},
 };
 
 #define ONE_NAME {1, 1, "specify a repository, and optionally the tag or digest to restore"}
@@ -391,5 +391,5 @@ const struct cli_command cli_tag_restore_commands[] = {
      CLI_ACTION(run_restore, ONE_NAME, options, .changes = true)},
     CLI_OLD_SPELLING("undelete", "tag restore", "",
                      CLI_ACTION(run_restore, ONE_NAME, old_options, .changes = true)),
-    {0},
+    {},
 };

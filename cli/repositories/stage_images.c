@@ -158,8 +158,8 @@ static void print_failing(const json_t *images)
         {"GATE", "id", .blank = "-"},
         {"RESULT", "result"},
         {"DETAIL", "detail"},
-        {0},
-        {0},
+        {},
+        {},
     };
     json_t *rows = json_array();
 
@@ -181,8 +181,8 @@ static void print_images(const json_t *document)
         {"RUNS IN", "runs_in", cli_cell_words, .blank = "-", .is_minor = true},
         {"GATES", NULL, result_cell},
         {"VULNERABILITIES", NULL, counts_cell},
-        {0},
-        {0},
+        {},
+        {},
     };
 
     if (options->is_failing) {

@@ -32,7 +32,7 @@ static int read_present(const struct cli_client *client, const char *text, struc
 
 /* --- create, update --------------------------------------------------------------------------- */
 
-static const struct cli_option put_options[] = {CLI_OPTION("--image", given.image), {0}};
+static const struct cli_option put_options[] = {CLI_OPTION("--image", given.image), {}};
 
 /* The tag must still have its digest, or not exist if it has none. */
 static int put_tag(const struct cli_args *args, const struct cli_image *tag)
@@ -184,12 +184,12 @@ static void name_cell(struct cli_table *table, const json_t *end)
 
 static void print_ends(const json_t *body)
 {
-    static const struct cli_column names[] = {{"TAG", NULL, name_cell}, {0}};
+    static const struct cli_column names[] = {{"TAG", NULL, name_cell}, {}};
     static const struct cli_column columns[] = {
         {"REPOSITORY", "repository"},
         {"TAG", "tag"},
         {"ENDS", "ends", cli_cell_time, .at_terminal = "EXPIRES"},
-        {0},
+        {},
     };
 
     cli_table_list(cli_is_quiet() ? names : columns, json_object_get(body, "ends"));
@@ -211,7 +211,7 @@ static const struct cli_option expire_options[] = {
     CLI_OPTION("--never", given.is_never),
     CLI_OLD_OPTION("--in", given.lifetime),
     CLI_OLD_OPTION("--list", given.is_list),
-    {0},
+    {},
 };
 
 static int run_expire(const struct cli_args *args)
@@ -284,5 +284,5 @@ const struct cli_command cli_tag_commands[] = {
      "Example:\n  caisson tag expire dev/web:pr-42 --for 14d\n",
      CLI_ACTION(run_expire, {0, 1, "specify one tag, such as dev/web:pr-42"}, expire_options,
                 .changes = true)},
-    {0},
+    {},
 };

@@ -32,7 +32,7 @@ static void print_tags(const json_t *document)
         {"SINCE", "since", cli_cell_time, .absent = "-", .old_cell = cli_cell_minute},
         {"BY", "by", .is_minor = true},
         {"DIGEST", "digest", cli_cell_digest},
-        {0},
+        {},
     };
 
     cli_limited_list(columns, json_object_get(document, "tags"), given.limit);
@@ -42,7 +42,7 @@ static const struct cli_option list_options[] = {
     CLI_OPTION("--order", given.order),          CLI_OPTION("--type", given.type),
     CLI_OPTION("--search", given.search),        CLI_OPTION("--limit", given.limit),
     CLI_OPTION("--deleted", given.is_deleted),   CLI_DURATION_OPTION("--since", given.since),
-    CLI_OPTION("--expiring", given.is_expiring), {0},
+    CLI_OPTION("--expiring", given.is_expiring), {},
 };
 
 static int list_present(const struct cli_client *client, const char *repository)
@@ -115,7 +115,7 @@ static int run_show(const struct cli_args *args)
         {"PROMOTION", "promotion"},
         {"EXPIRES", "ends", cli_cell_time, .absent = ""},
         {"SAME IMAGE", "also_in", cli_cell_list},
-        {0},
+        {},
     };
     struct cli_call call = {.method = "GET"};
     json_t *document = NULL, *tags;
@@ -144,14 +144,14 @@ static int run_show(const struct cli_args *args)
 
 static void print_history(const json_t *document)
 {
-    static const struct cli_column digests[] = {{"DIGEST", "digest"}, {0}};
+    static const struct cli_column digests[] = {{"DIGEST", "digest"}, {}};
     static const struct cli_column columns[] = {
         {"TIME", ANNOTATION "timestamp", cli_cell_time, .in = "annotations"},
         {"EVENT", ANNOTATION "event", .in = "annotations"},
         {"BY", "caisson.by", .in = "annotations"},
         {"PROMOTION", "caisson.promotion", .in = "annotations", .blank = "-", .is_minor = true},
         {"DIGEST", "digest", cli_cell_digest},
-        {0},
+        {},
     };
     const char *cut_until =
         json_member_string(json_object_get(document, "annotations"), "caisson.cut_until");
@@ -209,5 +209,5 @@ const struct cli_command cli_tag_list_commands[] = {
      "\n"
      "Example:\n  caisson tag history dev/shop/web:latest\n",
      CLI_ACTION(run_history, ONE_TAG)},
-    {0},
+    {},
 };

@@ -159,7 +159,7 @@ struct cli_column cli_exception_column(const json_t *findings)
                                        .absent = "-"};
         }
     }
-    return (struct cli_column){0};
+    return (struct cli_column){};
 }
 
 void cli_vulnerabilities_print(const json_t *list, size_t most)
@@ -170,9 +170,9 @@ void cli_vulnerabilities_print(const json_t *list, size_t most)
         {"PACKAGE", "package", .blank = "-"},
         {"VERSION", "version", .blank = "-", .is_minor = true},
         {"FIXED IN", "fixed_in", .blank = "-"},
-        {0},
-        {0},
-        {0},
+        {},
+        {},
+        {},
     };
     struct cli_table table;
 

@@ -58,7 +58,7 @@ static bool print_page(void *data, const json_t *page)
         {"TAG", "tag"},
         {"RETENTION", "retention"},
         {"NOTE", "is_unranked", note_cell},
-        {0},
+        {},
     };
     const json_t *list = json_object_get(page, "remove");
     json_t **first = data;
@@ -166,7 +166,7 @@ static void print_rules(const json_t *body)
         {"TAGS", "tags", cli_cell_list},
         {"KEEPS", "keep", keep_cell},
         {"KINDS", "kinds", cli_cell_list, .absent = "all", .is_minor = true},
-        {0},
+        {},
     };
 
     cli_table_list(columns, json_object_get(body, "retention"));
@@ -189,7 +189,7 @@ static void print_rule(const json_t *rule)
         {"UNDO", "undo"},
         {"CHANGED", "changed", cli_cell_time},
         {"BY", "by"},
-        {0},
+        {},
     };
 
     cli_fields_print(columns, rule);
@@ -209,7 +209,7 @@ static const struct edit_member members[] = {
     {"keep-pulled", "pulled", &given.pulled, .in = "keep"},
     {"keep-all", "all", .flag = &given.keeps_all, .in = "keep"},
     {"undo", "undo", &given.undo},
-    {0},
+    {},
 };
 
 static int read_options(struct setting_call *call)
@@ -467,7 +467,7 @@ static const struct cli_option create_options[] = {
     CLI_OPTION("--kind", given.kinds.all),
     CLI_OPTION("--stage", given.stages.all),
     OPTIONS,
-    {0},
+    {},
 };
 static const struct cli_option update_options[] = {
     EDIT_LIST_OPTIONS("repositories", given.repositories),
@@ -476,7 +476,7 @@ static const struct cli_option update_options[] = {
     EDIT_LIST_OPTIONS("stage", given.stages),
     OPTIONS,
     EDIT_UNSET_OPTION,
-    {0},
+    {},
 };
 
 static const char create_usage[] =
@@ -557,5 +557,5 @@ const struct cli_command cli_retention_commands[] = {
                                 .changes = true, .setting = &retention)),
     CLI_OLD_SPELLING("retention remove", "retention delete", "",
                      CLI_SETTING(delete, retention, ONE_RULE)),
-    {0},
+    {},
 };

@@ -48,7 +48,7 @@ static void print_exception(const json_t *exception)
         {"Reason", "reason"},
         {"Author", "author"},
         {"Changed", "changed", cli_cell_time},
-        {0},
+        {},
     };
 
     cli_fields_print(fields, exception);
@@ -82,7 +82,7 @@ static void print_exceptions(const json_t *body)
         {"STATE", "state"},
         {"AUTHOR", "author", .is_minor = true},
         {"REASON", "reason", .is_minor = true},
-        {0},
+        {},
     };
     const json_t *pending = json_object_get(body, "pending");
     json_t *rows = json_array();
@@ -270,7 +270,7 @@ static int prepare(struct setting_call *call)
         {"until", "until", &given.until, .is_needed = true},
         {"reason", "reason", &given.reason, .is_needed = true},
         {"package", "package", &given.package},
-        {0},
+        {},
     };
 
     if (call->verb == SETTING_DELETE) {
@@ -374,8 +374,8 @@ static const char update_usage[] =
         CLI_OPTION("--reason", given.reason), CLI_OPTION("--package", given.package)
 
 static const struct cli_option create_options[] = {
-    COMMON_OPTIONS, CLI_OPTION("--name", given.name), {0}};
-static const struct cli_option update_options[] = {COMMON_OPTIONS, EDIT_UNSET_OPTION, {0}};
+    COMMON_OPTIONS, CLI_OPTION("--name", given.name), {}};
+static const struct cli_option update_options[] = {COMMON_OPTIONS, EDIT_UNSET_OPTION, {}};
 
 #define CHANGE(run, ...) CLI_ACTION(run, __VA_ARGS__, .changes = true, .setting = &exception)
 
@@ -412,5 +412,5 @@ const struct cli_command cli_exception_commands[] = {
      "Example:\n"
      "  caisson exception delete CVE-2026-1111\n",
      CHANGE(run_delete, ONE_EXCEPTION)},
-    {0},
+    {},
 };

@@ -74,7 +74,7 @@ static enum error take_blob(const struct fetch *fetch, const struct reference *b
 static enum error take_manifest(const struct fetch *fetch, const struct digest *digest,
                                 struct reason *why)
 {
-    struct bytes body = fetch->answer.is.body, files[LAYOUT_NAMES] = {{0}};
+    struct bytes body = fetch->answer.is.body, files[LAYOUT_NAMES] = {};
     enum error error = layout_writer_put(fetch->writer, digest, body, why);
     char index[INDEX_MAX];
 

@@ -135,7 +135,7 @@ static bool read_digest(const json_t *object, const char *key, struct digest *ou
     bool is_read = digest_parse(json_member_bytes(object, key), out) == OK;
 
     if (!is_read) {
-        *out = (struct digest){0};
+        *out = (struct digest){};
     }
     return is_read;
 }
@@ -251,7 +251,7 @@ static enum error run_job(struct job_runner *worker, struct job *job, bool *is_s
                           struct reason *why)
 {
     uint64_t begun_ms = clock_monotonic_ms();
-    struct tool_result result = {0};
+    struct tool_result result = {};
     enum error error = job->key != NULL ? scan_layers(worker, job, &result, why)
                                         : scan_packages(worker, job, &result, why);
 

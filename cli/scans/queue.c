@@ -52,7 +52,7 @@ static const struct cli_column scanner_columns[] = {
     {.heading = "RUNNING", .key = "running", .cell = cli_cell_number},
     {.heading = "WAITING", .key = "waiting", .cell = cli_cell_number},
     {.heading = "FAILED", .key = "failed", .cell = cli_cell_number},
-    {0},
+    {},
 };
 
 static const struct cli_column worker_columns[] = {
@@ -62,7 +62,7 @@ static const struct cli_column worker_columns[] = {
     {.heading = "STATE", .key = "state"},
     {.heading = "DATABASE", .key = "database_time", .cell = cli_cell_age, .absent = "-"},
     {.heading = "ASKED", .key = "asked", .cell = cli_cell_age, .at_terminal = "LAST POLL"},
-    {0},
+    {},
 };
 
 static const struct cli_column waiting_columns[] = {
@@ -81,7 +81,7 @@ static const struct cli_column waiting_columns[] = {
      .absent = "-",
      .is_minor = true,
      .at_terminal = "ESTIMATED WAIT"},
-    {0},
+    {},
 };
 
 static const struct cli_column failure_columns[] = {
@@ -89,7 +89,7 @@ static const struct cli_column failure_columns[] = {
     {.heading = "SCANNER", .key = "scanner"},
     {.heading = "WHEN", .key = "time", .cell = cli_cell_age, .is_minor = true},
     {.heading = "CAUSE", .key = "cause"},
-    {0},
+    {},
 };
 
 static void print_further(const struct cli_column *columns, const json_t *list)
@@ -282,8 +282,8 @@ static int run_scan(const struct cli_args *args)
     return code;
 }
 
-static const struct cli_option list_options[] = {CLI_OPTION("--first", given.first), {0}};
-static const struct cli_option run_options[] = {CLI_DURATION_OPTION("--wait", given.wait), {0}};
+static const struct cli_option list_options[] = {CLI_OPTION("--first", given.first), {}};
+static const struct cli_option run_options[] = {CLI_DURATION_OPTION("--wait", given.wait), {}};
 
 const struct cli_command cli_scan_queue_commands[] = {
     {"scan list", CLI_NEW, "list the workers, queued images and failed scans",
@@ -325,5 +325,5 @@ const struct cli_command cli_scan_queue_commands[] = {
      "Example:\n"
      "  caisson scan run dev/shop/web:1.0\n",
      CLI_ACTION(run_scan, {1, 1, "specify one image"}, run_options, .changes = true)},
-    {0},
+    {},
 };

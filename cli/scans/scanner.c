@@ -45,7 +45,7 @@ static void print_scanner(const json_t *scanner)
         {"Database", "database"},
         {"Java database", "java_database"},
         {"Database max age", "database_max_age"},
-        {0},
+        {},
     };
 
     cli_fields_print(fields, scanner);
@@ -58,7 +58,7 @@ static void print_scanners(const json_t *body)
         {"TOOL", "tool", .absent = "-"},
         {"REPOSITORIES", "repositories", cli_cell_words, .absent = "-"},
         {"DATABASE", "database", .absent = "-", .is_minor = true},
-        {0},
+        {},
     };
 
     cli_table_list(columns, json_object_get(body, "scanners"));
@@ -116,7 +116,7 @@ static int prepare(struct setting_call *call)
         {"java-database", "java_database", &given.java_database},
         {"database-max-age", "database_max_age", &given.max_age},
         {"repositories", "repositories", .list = &given.repositories},
-        {0},
+        {},
     };
     const char *tool = cli_text(call->current, "tool");
     json_t *body = call->change.call.body, *key;
@@ -291,10 +291,10 @@ static const char update_usage[] =
         CLI_DURATION_OPTION("--for", given.life), CLI_OPTION("--key-file", given.key_file)
 
 static const struct cli_option create_options[] = {
-    COMMON_OPTIONS, CLI_OPTION("--repositories", given.repositories.all), {0}};
+    COMMON_OPTIONS, CLI_OPTION("--repositories", given.repositories.all), {}};
 static const struct cli_option update_options[] = {
-    COMMON_OPTIONS, EDIT_LIST_OPTIONS("repositories", given.repositories), EDIT_UNSET_OPTION, {0}};
-static const struct cli_option ignore_options[] = {CLI_OPTION("--undo", given.is_undone), {0}};
+    COMMON_OPTIONS, EDIT_LIST_OPTIONS("repositories", given.repositories), EDIT_UNSET_OPTION, {}};
+static const struct cli_option ignore_options[] = {CLI_OPTION("--undo", given.is_undone), {}};
 
 #define CHANGE(run, ...) CLI_ACTION(run, __VA_ARGS__, .changes = true, .setting = &scanner)
 
@@ -319,5 +319,5 @@ const struct cli_command cli_scanner_commands[] = {
      CLI_SETTING(delete, scanner, ONE_ACCOUNT)},
     CLI_OLD_SPELLING("retention ignore", "scanner create", "",
                      CHANGE(run_ignore, {0, 1, "specify one user or robot"}, ignore_options)),
-    {0},
+    {},
 };

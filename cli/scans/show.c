@@ -35,7 +35,7 @@ static const struct cli_column report_columns[] = {
      .absent = "-",
      .is_minor = true},
     {.heading = "FOUND", .cell = cli_cell_report},
-    {0},
+    {},
 };
 
 static void print_scan(const json_t *scan)
@@ -161,7 +161,7 @@ static int print_package_list(struct bytes packed)
 static int show_sbom(const struct cli_client *client, const struct cli_image *image)
 {
     struct cli_call call = {.method = "GET", .text_type = "application/gzip"};
-    struct cli_reply reply = {0};
+    struct cli_reply reply = {};
     struct buffer path;
     int code;
 
@@ -219,7 +219,7 @@ static int run_show(const struct cli_args *args)
 static const struct cli_option options[] = {CLI_OPTION("--sbom", given.sbom),
                                             CLI_OPTION("--platform", given.platform),
                                             CLI_OPTION("--scanner", given.scanner),
-                                            {0}};
+                                            {}};
 static const struct cli_action show_action = {run_show, {1, 1, "specify one image"}, options};
 
 const struct cli_command cli_scan_show_commands[] = {
@@ -242,5 +242,5 @@ const struct cli_command cli_scan_show_commands[] = {
      "  caisson scan show dev/shop/web:1.0\n"
      "  caisson scan show dev/shop/web:1.0 --sbom > web.cdx.json\n",
      &show_action},
-    {0},
+    {},
 };

@@ -367,7 +367,7 @@ static int run_worker(const struct cli_args *args)
 }
 
 static const struct cli_option options[] = {
-    CLI_OPTION("--config", given.config), CLI_OPTION("--once", given.is_once), {0}};
+    CLI_OPTION("--config", given.config), CLI_OPTION("--once", given.is_once), {}};
 
 const struct cli_command cli_scan_worker_commands[] = {
     {"scan worker", CLI_NEW, "scan queued images with Trivy or Grype",
@@ -387,5 +387,5 @@ const struct cli_command cli_scan_worker_commands[] = {
      "  caisson scan worker --config /etc/caisson/scanners/trivy.yaml\n",
      CLI_ACTION(run_worker, {.hint = "specify only the worker's configuration file: --config FILE"},
                 options, .is_standalone = true, .has_no_results = true)},
-    {0},
+    {},
 };

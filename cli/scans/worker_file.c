@@ -164,7 +164,7 @@ enum error worker_file_read(const char *path, struct worker_file *out, struct re
     struct buffer text;
     enum error error = plain_text_read("", path, FILE_MAX, &text, why);
 
-    *out = (struct worker_file){0};
+    *out = (struct worker_file){};
     if (error == OK) {
         error = yaml_to_json(buffer_view(&text), &out->document, why);
         if (error != OK) {

@@ -20,14 +20,14 @@ static const struct cli_column cluster_columns[] = {
     {.heading = "STORED", .key = "stored_bytes", .cell = cli_cell_size, .absent = "-"},
     {.heading = "PUSHES", .key = "pushes", .cell = cli_cell_number},
     {.heading = "PULLS", .key = "pulls", .cell = cli_cell_number},
-    {0},
+    {},
 };
 
 static const struct cli_column remote_columns[] = {
     {.heading = "FROM", .key = "time", .cell = cli_cell_time},
     {.heading = "HITS", .key = "hits", .cell = cli_cell_number},
     {.heading = "MISSES", .key = "misses", .cell = cli_cell_number},
-    {0},
+    {},
 };
 
 static const struct cli_column pipeline_columns[] = {
@@ -35,14 +35,14 @@ static const struct cli_column pipeline_columns[] = {
     {.heading = "RELEASES", .key = "releases", .cell = cli_cell_number},
     {.heading = "ROLLBACKS", .key = "rollbacks", .cell = cli_cell_number},
     {.heading = "LEAD TIME", .key = "lead_seconds", .cell = cli_cell_seconds, .absent = "-"},
-    {0},
+    {},
 };
 
 static const struct cli_column wait_columns[] = {
     {.heading = "STAGE", .key = "stage"},
     {.heading = "GATE", .key = "gate"},
     {.heading = "WAITED", .key = "seconds", .cell = cli_cell_seconds},
-    {0},
+    {},
 };
 
 static void print_statistics(const json_t *answer)
@@ -99,7 +99,7 @@ static const struct cli_option show_options[] = {CLI_OPTION("--remote", given.re
                                                  CLI_OPTION("--pipeline", given.pipeline),
                                                  CLI_OPTION("--step", given.step),
                                                  CLI_DURATION_OPTION("--since", given.since),
-                                                 {0}};
+                                                 {}};
 
 const struct cli_command cli_statistics_commands[] = {
     {"statistics show", CLI_NEW, "show storage, pulls and releases over time",
@@ -119,5 +119,5 @@ const struct cli_command cli_statistics_commands[] = {
      "Example:\n"
      "  caisson statistics show --pipeline shop --since 90d\n",
      CLI_ACTION(run_show, CLI_NONE("statistics show"), show_options)},
-    {0},
+    {},
 };

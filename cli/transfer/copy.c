@@ -67,10 +67,10 @@ static enum error find_there(const struct image_job *job, const char *reference,
     enum error error = source->kind->resolve(source, job->repository->source, reference, out, why);
 
     if (error == ERROR_CONFLICT || error == ERROR_DENIED || error == ERROR_INVALID) {
-        struct source_manifest whole = {0};
+        struct source_manifest whole = {};
 
         error = source->kind->manifest(source, job->repository->source, reference, &whole, why);
-        *out = error == OK ? whole.digest : (struct digest){0};
+        *out = error == OK ? whole.digest : (struct digest){};
         buffer_release(&whole.body);
     }
     return error == ERROR_CONFLICT ? ERROR_DENIED : error;
@@ -190,7 +190,7 @@ static enum error copy_tag(struct image_job *job, struct reason *why)
 {
     struct image_copier *copier = job->owner->round->copier;
     struct plan_tag *tag = job->tag;
-    struct digest there = {0};
+    struct digest there = {};
     bool is_whole = false;
     enum error error;
 

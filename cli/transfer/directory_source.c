@@ -431,7 +431,7 @@ struct subject_walk {
 static bool note_subject(void *data, const struct source_image *image)
 {
     struct subject_walk *walk = data;
-    struct source_manifest read = {0};
+    struct source_manifest read = {};
     char digest[DIGEST_TEXT_MAX];
     const char *subject = NULL;
     json_t *root = NULL;

@@ -214,7 +214,7 @@ static void read_headers(const struct blocking *http, struct endpoint_answer *an
 
     if (digest_parse(bytes_of_string(blocking_answer_header(http, "Docker-Content-Digest", 0)),
                      &answer->digest) != OK) {
-        answer->digest = (struct digest){0};
+        answer->digest = (struct digest){};
     }
     answer->range = read_range(blocking_answer_header(http, "Range", 0));
     location = bytes_of_string(blocking_answer_header(http, "Location", 0));
@@ -261,7 +261,7 @@ void endpoint_answer_release(struct endpoint_answer *answer)
 {
     buffer_release(&answer->body);
     buffer_release(&answer->location);
-    *answer = (struct endpoint_answer){0};
+    *answer = (struct endpoint_answer){};
 }
 
 /* True if the same request may succeed later. */
@@ -281,7 +281,7 @@ enum error endpoint_ask(struct endpoint *endpoint, const struct endpoint_ask *as
     unsigned tries = 0;
     enum error error = OK;
 
-    *answer = (struct endpoint_answer){0};
+    *answer = (struct endpoint_answer){};
     while (is_again) {
         struct blocking *http = endpoint_take(endpoint, ask->path, is_change(ask));
 

@@ -371,14 +371,14 @@ static const struct cli_option options[] = {
     CLI_OPTION("--to", given.to),
     CLI_OPTION("--base", given.base),
     CLI_OPTION("--platform", given.platforms),
-    {0},
+    {},
 };
 
 static const struct cli_option old_options[] = {
     CLI_OPTION("--to", given.to),
     CLI_OLD_OPTION("--since", given.base),
     CLI_OPTION("--platform", given.platforms),
-    {0},
+    {},
 };
 
 static_assert(CLI_LIST_MAX <= REMOTE_NAMES_MAX, "all platforms fit");
@@ -484,5 +484,5 @@ const struct cli_command cli_export_commands[] = {
     CLI_OLD_SPELLING(
         "export", "image export", "",
         CLI_ACTION(run_export, {1, CLI_ANY, NAME_IMAGES}, old_options, .changes = true)),
-    {0},
+    {},
 };

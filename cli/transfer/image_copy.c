@@ -225,7 +225,7 @@ static enum error copy_blobs(struct image *image, const struct manifest *manifes
                              struct reason *why)
 {
     struct image_copier *copier = image->copier;
-    struct thread_pool_group group = {0};
+    struct thread_pool_group group = {};
 
     for (size_t i = 0; i < manifest->n_references; i++) {
         const struct reference *reference = &manifest->references[i];
@@ -354,7 +354,7 @@ static enum error copy_referrers(struct image *image, const struct digest *subje
     struct source *source = image->copier->source;
     bool had_changed = image->order->has_changed;
     unsigned new_levels = image->new_levels;
-    struct digests digests = {0};
+    struct digests digests = {};
     enum error error;
 
     if (atomic_load(&source->lacks_referrers)) {
@@ -521,7 +521,7 @@ static enum error copy_manifest(struct image *image, const struct digest *digest
     struct image_order *order = image->order;
     struct target *target = image->copier->target;
     const char *tag = depth == 0 ? order->tag : NULL;
-    struct source_manifest body = {0};
+    struct source_manifest body = {};
     char text[DIGEST_TEXT_MAX];
     struct target_image here;
     struct manifest manifest;
@@ -585,7 +585,7 @@ static enum error repair_manifest(struct image *image, const struct digest *dige
                                   struct reason *why)
 {
     struct image_copier *copier = image->copier;
-    struct source_manifest body = {0};
+    struct source_manifest body = {};
     char text[DIGEST_TEXT_MAX];
     struct manifest manifest;
     enum error error = OK;

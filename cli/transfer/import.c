@@ -216,7 +216,7 @@ static int copy_all(struct import *import, const struct copy_options *options)
 {
     const struct cli_client *client = import->args->client;
     struct copy_result total = {.is_dry_run = import->args->is_dry_run};
-    struct plan plan = {0};
+    struct plan plan = {};
     struct reason why = {""};
     enum error error;
     int code = CLI_OK;

@@ -95,7 +95,7 @@ static int run_forget(const struct cli_args *args)
     return change_and_wait(args, &change);
 }
 
-static const struct cli_option rotate_options[] = {CLI_OPTION("--prepare", given.prepares), {0}};
+static const struct cli_option rotate_options[] = {CLI_OPTION("--prepare", given.prepares), {}};
 
 const struct cli_command cli_key_rotation_commands[] = {
     {"signing-key rotate", CLI_NEW, "replace this cluster's signing key",
@@ -130,5 +130,5 @@ const struct cli_command cli_key_rotation_commands[] = {
      "Example:\n"
      "  caisson signing-key forget\n",
      CLI_ACTION(run_forget, .changes = true)},
-    {0},
+    {},
 };

@@ -67,7 +67,7 @@ enum error pinned_parse(struct bytes text, struct pinned *out, struct reason *wh
     struct bytes rest = text;
     size_t capacity = 0;
 
-    *out = (struct pinned){0};
+    *out = (struct pinned){};
     for (struct bytes word = next_word(&rest); word.size > 0; word = next_word(&rest)) {
         ptrdiff_t at = bytes_find(word, '@');
         struct bytes repository = repository_of(bytes_slice(word, 0, at < 0 ? 0 : (size_t)at));
@@ -94,7 +94,7 @@ void pinned_release(struct pinned *pinned)
         free(pinned->items[i].repository);
     }
     free(pinned->items);
-    *pinned = (struct pinned){0};
+    *pinned = (struct pinned){};
 }
 
 size_t pinned_first(const struct pinned *pinned, const char *repository)

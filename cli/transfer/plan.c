@@ -107,7 +107,7 @@ void plan_release(struct plan *plan)
     }
     free(plan->remarks);
     free(plan->items);
-    *plan = (struct plan){0};
+    *plan = (struct plan){};
 }
 
 static int by_source(const void *a, const void *b)

@@ -147,7 +147,7 @@ static void bring(const struct cli_client *client, const char *from,
         .path = "/api/v1/imports",
         .body = json_pack("{s:s, s:s}", "from", from, "repository", repository->target),
         .timeout_ms = TIMEOUT_MS};
-    struct cli_reply reply = {0};
+    struct cli_reply reply = {};
 
     if (cli_request(client, &call, &reply) != CLI_OK) {
         repository->why = memory_string("the cluster did not respond: run the same command again");
@@ -168,7 +168,7 @@ static void hold_back(struct plan_repository *repository)
         struct plan_tag *tag = &repository->tags[i];
 
         if (plan_is_here(tag)) {
-            tag->here = (struct digest){0};
+            tag->here = (struct digest){};
             tag->state = repository->is_waiting ? PLAN_WAITING : PLAN_FAILED;
         }
     }

@@ -31,7 +31,7 @@ static const struct cli_column columns[] = {
     {"KEY", "key"},
     {"ADDED", "added", cli_cell_time},
     {"BY", "by", .is_minor = true},
-    {0},
+    {},
 };
 
 static void print_own_key(const json_t *body)
@@ -149,8 +149,8 @@ void layout_trust_known(struct source *source, const struct cli_client *client)
     }
 }
 
-static const struct cli_option options[] = {CLI_OPTION("--key-file", given.file), {0}};
-static const struct cli_option show_options[] = {CLI_OPTION("--all", given.shows_all), {0}};
+static const struct cli_option options[] = {CLI_OPTION("--key-file", given.file), {}};
+static const struct cli_option show_options[] = {CLI_OPTION("--all", given.shows_all), {}};
 
 const struct cli_command cli_signing_key_commands[] = {
     {"signing-key list", CLI_KEPT, "list the trusted keys of other clusters",
@@ -210,5 +210,5 @@ const struct cli_command cli_signing_key_commands[] = {
         CLI_SETTING(put, keys, {2, 2, NAME_A_CLUSTER ", then the file with its key", cli_is_name})),
     CLI_OLD_SPELLING("signing-key remove", "signing-key delete", "",
                      CLI_SETTING(delete, keys, {1, 1, NAME_A_CLUSTER, cli_is_name})),
-    {0},
+    {},
 };

@@ -295,7 +295,7 @@ static void put_octal(uint8_t *block, size_t offset, size_t size, uint64_t value
 static void put_header(struct buffer *out, const char *path, uint64_t size, uint8_t type)
 {
     static const uint8_t magic[8] = {'u', 's', 't', 'a', 'r', 0, '0', '0'};
-    uint8_t block[TAR_BLOCK] = {0};
+    uint8_t block[TAR_BLOCK] = {};
     unsigned sum = 0;
 
     memcpy(block, path, strnlen(path, 100));

@@ -426,7 +426,7 @@ static enum error send_rest(struct target *target, const struct target_blob *blo
                                .path = buffer_string(location),
                                .headers = {"Content-Type: application/octet-stream", range},
                                .size = blob->size - *offset};
-    struct endpoint_answer answer = {0};
+    struct endpoint_answer answer = {};
     struct source_stream *stream;
     enum error error = open_blob(blob, *offset, &stream, why);
 
@@ -474,7 +474,7 @@ static enum error finish(struct target *target, const struct target_blob *blob,
     char digest[DIGEST_TEXT_MAX];
     struct endpoint_ask ask = {
         .method = "PUT", .headers = {"Content-Type: application/octet-stream"}, .size = blob->size};
-    struct endpoint_answer answer = {0};
+    struct endpoint_answer answer = {};
     struct buffer url;
     enum error error = OK;
 

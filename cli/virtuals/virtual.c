@@ -131,7 +131,7 @@ static int prepare(struct setting_call *call)
         {"member", "members", .list = &given.members, .is_needed = true},
         {"claim", "claims", .list = &given.claims},
         {"push", "push", &given.push},
-        {0},
+        {},
     };
     json_t *body;
     int code;
@@ -162,7 +162,7 @@ static const struct cli_column virtual_columns[] = {
     {"VIRTUAL", "name"},
     {"MEMBERS", "members", cli_cell_list},
     {"PUSHES GO TO", "push", .blank = "-"},
-    {0},
+    {},
 };
 
 static void print_virtuals(const json_t *reply)
@@ -209,7 +209,7 @@ static void print_explanation(const json_t *reply)
         {"REPOSITORY", "repository"},
         {"KIND", "kind"},
         {"HAS IT", "has", cli_cell_yes},
-        {0},
+        {},
     };
     const char *repository = cli_text(reply, "repository");
 
@@ -251,7 +251,7 @@ static const struct cli_option create_options[] = {
     CLI_OPTION("--member", given.members.all),
     CLI_OPTION("--claim", given.claims.all),
     CLI_OPTION("--push", given.push),
-    {0},
+    {},
 };
 static const struct cli_option update_options[] = {
     CLI_OPTION("--member", given.members.all),
@@ -259,13 +259,13 @@ static const struct cli_option update_options[] = {
     EDIT_LIST_OPTIONS("claim", given.claims),
     CLI_OPTION("--push", given.push),
     EDIT_UNSET_OPTION,
-    {0},
+    {},
 };
 static const struct cli_option put_options[] = {
     CLI_OPTION("--members", given.old_members),
     CLI_OPTION("--claims", given.old_claims),
     CLI_OPTION("--push", given.push),
-    {0},
+    {},
 };
 static const struct cli_action why = {
     run_why,
@@ -319,5 +319,5 @@ const struct cli_command cli_virtual_commands[] = {
     CLI_OLD_SPELLING("virtual remove", "virtual delete", "",
                      CLI_SETTING(delete, virtual, ONE_VIRTUAL)),
     CLI_OLD_SPELLING("virtual explain", "virtual why", "", &why),
-    {0},
+    {},
 };

@@ -98,7 +98,7 @@ static struct record *record_of(struct attempts *attempts, const uint8_t pair[16
         out = is_less ? &set[i] : out;
     }
     if (memcmp(out->pair, pair, 16) != 0) {
-        *out = (struct record){0};
+        *out = (struct record){};
         memcpy(out->pair, pair, 16);
     } else if (is_old(out, now_ms)) {
         out->n_wrong = 0;

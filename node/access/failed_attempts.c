@@ -127,7 +127,7 @@ static struct record *record_of(struct failed_attempts *failed_attempts, const s
 
             record = is_staler(failed_attempts, other, record) ? other : record;
         }
-        *record = (struct record){.person = {0}};
+        *record = (struct record){.person = {}};
         memcpy(record->person, guess->person, sizeof record->person);
     }
     record->used = ++failed_attempts->n_events;
@@ -302,7 +302,7 @@ void guess_make(struct catalog *catalog, const char *provider, struct bytes id, 
                 struct bytes password, struct guess *out)
 {
     struct catalog_txn txn;
-    uint8_t key[SEAL_KEY_SIZE] = {0}, mac[32];
+    uint8_t key[SEAL_KEY_SIZE] = {}, mac[32];
     struct buffer text;
 
     catalog_read(catalog, &txn);

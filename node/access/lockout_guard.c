@@ -288,7 +288,7 @@ static void begin(struct guess_vote *vote)
     vote->id = random_u64() | 1;
     vote->at = vote->n_failed = 0;
     vote->is_counted = false;
-    vote->tally = (struct guess_tally){0};
+    vote->tally = (struct guess_tally){};
     uv_mutex_lock(&guard->lock);
     now_ms = clock_monotonic_ms();
     failed_attempts_tally(guard->failed_attempts, &vote->guess, now_ms, &vote->tally);

@@ -43,7 +43,7 @@ void login_counts_add(struct login_counts *counts, const char *provider, enum lo
         counter++;
     }
     if (strcmp(counter->provider, provider) != 0) {
-        *counter = (struct counter){.n = {0}};
+        *counter = (struct counter){.n = {}};
         snprintf(counter->provider, sizeof counter->provider, "%s", provider);
     }
     counter->n[result]++;

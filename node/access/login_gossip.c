@@ -167,7 +167,7 @@ bool login_gossip_read(struct bytes text, login_gossip_visit each, void *data)
 {
     while (text.size >= ITEM_SIZE) {
         const char *sign = memchr(signs, text.data[ITEM_SIZE - 1], sizeof signs);
-        uint8_t pair[16] = {0};
+        uint8_t pair[16] = {};
 
         if (sign == NULL || !hex_parse(bytes_slice(text, 0, 32), pair, 16)) {
             return false;

@@ -34,7 +34,7 @@ static void entry_free(struct entry *entry)
     free(entry->repository);
     free(entry->reference);
     free(entry->user);
-    *entry = (struct entry){0};
+    *entry = (struct entry){};
 }
 
 void wanted_close(struct wanted *wanted)

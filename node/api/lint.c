@@ -166,7 +166,7 @@ static bool is_in_files(const json_t *files, const char *kind, struct bytes name
 /* Robots and trust rules are users too. */
 static bool is_user(const struct pattern_scope *scope, struct bytes name)
 {
-    return catalog_user(scope->txn, name, &(struct user_record){0}) == OK ||
+    return catalog_user(scope->txn, name, &(struct user_record){}) == OK ||
            is_in_files(scope->files, "users", name) || is_in_files(scope->files, "robots", name) ||
            is_in_files(scope->files, "trust", name);
 }
@@ -179,7 +179,7 @@ static void warn_of_subject(const struct pattern_scope *scope, const char *place
 
     if (bytes_starts_with(name, BYTES_LITERAL(SUBJECT_GROUP))) {
         name = bytes_slice(name, strlen(SUBJECT_GROUP), name.size);
-        if (catalog_group(scope->txn, name, &(struct group_record){0}) != OK &&
+        if (catalog_group(scope->txn, name, &(struct group_record){}) != OK &&
             !is_in_files(scope->files, "groups", name)) {
             WARN(warnings, "%s names '%s', but there is no such group", place, text);
         }

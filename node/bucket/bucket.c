@@ -106,7 +106,7 @@ static void follow(struct bucket *bucket, const struct bucket_record *record)
         owner_forget(bucket);
     }
     if (has_changed) {
-        bucket->writes = bucket->deletes = (struct setback){0};
+        bucket->writes = bucket->deletes = (struct setback){};
         owner_soon(bucket, 0);
     }
 }

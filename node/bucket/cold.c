@@ -150,7 +150,7 @@ static void get_blob(struct exchange *exchange)
 const struct route routes_cold_of_peers[] = {
     ROUTE(HTTP_GET_, READS_PEER_PATH "{digest}", ACCESS_PEER, get_blob),
     ROUTE(HTTP_GET_, COLD_SAMPLE_PATH "{digest}", ACCESS_PEER, sample_get_for_peer),
-    {0},
+    {},
 };
 
 /* --- life ------------------------------------------------------------------------------------- */

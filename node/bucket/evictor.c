@@ -113,7 +113,7 @@ static uint64_t excess(struct worker *home)
 static void explain_shortage(struct worker *home)
 {
     char waiting[BYTE_SIZE_TEXT_MAX], note[UPLOADS_NOTE_MAX] = "";
-    struct objects_count count = {0};
+    struct objects_count count = {};
     struct bucket_status status;
     struct catalog_txn txn;
     struct reason why;
@@ -244,7 +244,7 @@ static bool was_refused(struct cache_evictor *evictor)
     is_held = catalog_blob(&txn, &evictor->offered, &blob) == OK &&
               members_contain(blob.holders, blob.n_holders, evictor->home->self->id);
     catalog_read_end(&txn);
-    evictor->offered = (struct digest){0};
+    evictor->offered = (struct digest){};
     return is_held;
 }
 

@@ -239,7 +239,7 @@ static void restart(struct loss *loss, enum loss_kind kind, const struct fault_s
     stop_check(loss);
     periodic_pause(&loss->pause);
     loss->kind = kind;
-    loss->streak = streak != NULL ? *streak : (struct fault_streak){0};
+    loss->streak = streak != NULL ? *streak : (struct fault_streak){};
     loss->has_asked = false;
     read_owner(loss);
 }

@@ -23,7 +23,7 @@ struct reads *reads_of(struct worker *worker)
 
 bool reads_name(struct reads *reads, const struct digest *digest, struct object_name *name)
 {
-    struct blob_record blob = {0};
+    struct blob_record blob = {};
     struct catalog_txn txn;
     enum error error;
 

@@ -89,7 +89,7 @@ static void end_batch(struct remover *remover)
         }
         return;
     }
-    bucket->deletes = (struct setback){0};
+    bucket->deletes = (struct setback){};
     command_bucket_gone(periodic_command(&remover->propose), &remover->propose.id,
                         bucket->home->self->id, remover->gone, remover->n_gone);
     remover->state = REMOVER_TELLING;
@@ -208,7 +208,7 @@ void remover_tick(struct remover *remover)
     }
     if (remover->n == 0) {
         if (remover->skip == 0) {
-            bucket->deletes = (struct setback){0}; /* Nothing is left of what failed. */
+            bucket->deletes = (struct setback){}; /* Nothing is left of what failed. */
         }
         remover->skip = 0;
         return;

@@ -76,7 +76,7 @@ static void start(struct retrier *retrier, const struct survey_options *options)
 /* Below LEVEL_8, nothing tells unreadable objects from other lost ones. */
 static uint64_t count_to_try(struct bucket *bucket)
 {
-    struct objects_count count = {0};
+    struct objects_count count = {};
     struct catalog_txn txn;
 
     catalog_read(bucket->home->catalog, &txn);
@@ -113,7 +113,7 @@ static bool is_round_due(struct retrier *retrier, uint64_t now_ms)
 static void move_time(struct retrier *retrier)
 {
     struct worker *home = retrier->bucket->home;
-    struct objects_count count = {0};
+    struct objects_count count = {};
     struct catalog_txn txn;
 
     if (!periodic_leads(&retrier->job) || retrier->propose.is_pending ||

@@ -274,7 +274,7 @@ static void probe_done_cb(struct s3_request *request, enum error error, const st
     }
     /* A server may give single bytes, but never the whole: that must come to an end, too. */
     if (survey->n_recoveries++ < RECOVERIES_MAX) {
-        survey->streak = (struct fault_streak){0};
+        survey->streak = (struct fault_streak){};
     }
     survey->is_refusing = false;
     if (error == OK && request->size == survey->size && is_enough) {
@@ -299,7 +299,7 @@ static void probe(struct survey *survey)
 static bool takes_up(struct survey *survey, struct catalog_txn *txn, const struct blob_record *blob)
 {
     const struct survey_options *options = &survey->options;
-    struct unreadable_object unreadable = {0};
+    struct unreadable_object unreadable = {};
 
     if (blob->object == 0 || (blob->has_object && options->retries > 0)) {
         return false;
@@ -375,7 +375,7 @@ static void check_next(struct survey *survey)
         }
     }
     catalog_read_end(&txn);
-    survey->result->resume = has_more ? survey->name.digest : (struct digest){0};
+    survey->result->resume = has_more ? survey->name.digest : (struct digest){};
     if (asks && !survey->is_unreadable && (survey->is_lost || survey->options.reads_content)) {
         read_whole(survey);
     } else if (asks) {

@@ -360,7 +360,7 @@ static void recheck(struct verifier *verifier, const struct bucket_record *recor
         !bytes_equal_string(record->owner, home->self->cluster) && !verifier->is_running &&
         is_on_duty(verifier)) {
         periodic_begin(&verifier->job);
-        verifier->recheck = survey_start(home, record, &(struct survey_options){0},
+        verifier->recheck = survey_start(home, record, &(struct survey_options){},
                                          &verifier->rechecked, rechecked_cb, verifier);
     }
 }

@@ -279,7 +279,7 @@ static void begin_more(struct writer *writer, struct catalog_txn *txn,
         writer->helped_ms = now_ms;
     }
     if (n == 0 && is_whole && count_items(writer, ITEM_FREE) == ITEMS_MAX) {
-        writer->bucket->writes = (struct setback){0}; /* Nothing is left of what failed. */
+        writer->bucket->writes = (struct setback){}; /* Nothing is left of what failed. */
     }
     propose(writer, command_bucket_begin, names, n);
 }
@@ -312,7 +312,7 @@ static void sent_cb(void *data, enum error error, const struct reason *why)
         return;
     }
     if (error == OK) {
-        writer->bucket->writes = (struct setback){0};
+        writer->bucket->writes = (struct setback){};
     } else if (error != ERROR_CANCELED) {
         setback_note(writer->bucket, &writer->bucket->writes, "writing to", why);
     }

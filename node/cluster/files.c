@@ -209,7 +209,7 @@ enum error cluster_files_check_tls(const char *directory, const struct node_iden
 
 void cluster_files_init(struct cluster_files *files)
 {
-    *files = (struct cluster_files){0};
+    *files = (struct cluster_files){};
     buffer_init(&files->key, FILE_MAX);
     buffer_init(&files->certificate, FILE_MAX);
     buffer_init(&files->ca, FILE_MAX);

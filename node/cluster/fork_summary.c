@@ -173,7 +173,7 @@ json_t *fork_summary_read(struct bytes summary, struct old_node *out)
 void fork_summary_seal(struct catalog_txn *txn, uint64_t stamp_ms, struct bytes summary,
                        struct buffer *out)
 {
-    struct seal_secret secret = {0};
+    struct seal_secret secret = {};
     struct bytes shared = BYTES_NONE;
     uint8_t key[SEAL_KEY_SIZE];
     struct buffer sealed;

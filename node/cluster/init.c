@@ -181,7 +181,7 @@ enum error cluster_make_token(const struct cluster_files *files, struct join_tok
 enum error cluster_add_token(const struct cluster_files *files, uint64_t ttl_ms,
                              char text[JOIN_TOKEN_MAX], struct reason *why)
 {
-    struct join_token token = {0};
+    struct join_token token = {};
     struct buffer command;
     enum error error = cluster_make_token(files, &token, text, why);
 
@@ -210,7 +210,7 @@ enum error cluster_add_labels(const struct cluster_files *files, struct reason *
 
 static enum error write_cluster(struct cluster_init *init, struct bytes ca_key, struct reason *why)
 {
-    struct join_token token = {0};
+    struct join_token token = {};
     struct buffer bootstrap;
     enum error error = cluster_make_token(&init->files, &token, init->token, why);
 

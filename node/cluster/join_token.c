@@ -45,7 +45,7 @@ enum error join_token_parse(const char *text, struct join_token *out, struct rea
     size_t prefix = sizeof token_prefix - 1;
     bool is_good = strncmp(text, token_prefix, prefix) == 0;
 
-    *out = (struct join_token){0};
+    *out = (struct join_token){};
     if (is_good) {
         text += prefix;
         is_good = take_dot(&text) && take_hex(&text, 32, out->cluster) && take_dot(&text) &&

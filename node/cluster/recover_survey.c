@@ -142,7 +142,7 @@ static json_t *read_client_change(struct recover_survey *survey, struct catalog_
 
 void recover_survey_run(struct recover_survey *survey, struct catalog_txn *txn)
 {
-    struct member_call others[MEMBERS_MAX] = {0};
+    struct member_call others[MEMBERS_MAX] = {};
     json_t *unasked = json_array(), *to_fence = json_array();
     json_t *client_change = read_client_change(survey, txn);
     struct reason objection = {""};

@@ -235,7 +235,7 @@ static enum error claim_content(struct cluster_restore *restore, uint64_t *n_mis
                                 struct reason *why)
 {
     struct batch *batch = memory_zero(sizeof *batch);
-    struct digest after = {0};
+    struct digest after = {};
     struct buffer command;
     enum error error = OK;
     bool goes_on = true;

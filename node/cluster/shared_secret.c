@@ -48,7 +48,7 @@ enum error shared_secret_parse(const struct file_copy *file, const char *path,
 
 enum error shared_secret_read(const char *path, char out[SHARED_SECRET_MAX + 1], struct reason *why)
 {
-    struct file_copy file = {0};
+    struct file_copy file = {};
     enum error error;
 
     file.error = secret_file_read("", path, SHARED_SECRET_FILE_MAX, &file.text, &file.why);

@@ -99,7 +99,7 @@ const struct member_call *survey_find_newest(const struct member_call *members, 
 const struct member_call *survey_find_newer_data(const struct member_call *members, size_t n,
                                                  const struct log_end *own, uint64_t own_change_ms)
 {
-    struct member_call latest[MEMBERS_MAX] = {0};
+    struct member_call latest[MEMBERS_MAX] = {};
     uint64_t latest_ms = own_change_ms;
     const struct member_call *found;
 

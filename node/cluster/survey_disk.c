@@ -32,7 +32,7 @@ static enum error measure(const char *directory, const char *name, struct sizes 
     DIR *files;
     int fd;
 
-    *out = (struct sizes){0};
+    *out = (struct sizes){};
     data_path_join(directory, name, path);
     files = opendir(path);
     if (files == NULL) {
@@ -111,7 +111,7 @@ static enum error add_copy(const char *directory, enum part part, uint64_t *need
                            struct reason *why)
 {
     char path[DATA_PATH_SIZE];
-    struct sizes old = {0};
+    struct sizes old = {};
     enum error error = OK;
 
     data_path_join(directory, part_names[part], path);
@@ -124,11 +124,11 @@ static enum error add_copy(const char *directory, enum part part, uint64_t *need
 
 enum error survey_disk_estimate(const char *directory, struct survey_space *out, struct reason *why)
 {
-    struct sizes log = {0}, meta = {0};
+    struct sizes log = {}, meta = {};
     uint64_t needed[PARTS_N];
     enum error error = check_permissions(directory, why);
 
-    *out = (struct survey_space){0};
+    *out = (struct survey_space){};
     error = error != OK ? error : measure(directory, part_names[PART_LOG], &log, why);
     error = error != OK ? error : measure(directory, part_names[PART_META], &meta, why);
     needed[PART_LOG] = 2 * log.largest; /* The first segment, and the spare one. */

@@ -63,7 +63,7 @@ static struct bytes or_all(struct bytes scope)
 static json_t *hold_object(struct bytes body)
 {
     char digest[DIGEST_TEXT_MAX] = "";
-    struct hold hold = {0};
+    struct hold hold = {};
     struct unpacker in;
 
     unpack_start(&in, body);

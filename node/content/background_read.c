@@ -155,7 +155,7 @@ void background_read_start(struct worker *worker, struct background_read *read,
     read->worker = worker;
     read->digest = *digest;
     read->limit = limit;
-    read->content = (struct buffer){0};
+    read->content = (struct buffer){};
     read->has_content = false;
     if (size > limit) {
         refuse(read, ERROR_TOO_LARGE);
@@ -169,7 +169,7 @@ void background_read_text(struct worker *worker, struct background_read *read, s
     read->worker = worker;
     read->content = *text;
     read->has_content = true;
-    *text = (struct buffer){0};
+    *text = (struct buffer){};
     digest_of(DIGEST_SHA256, buffer_view(&read->content), &read->digest);
     claim_memory(read, read->content.size);
 }

@@ -474,7 +474,7 @@ static void find_copies(const struct confirmation_options *options, struct catal
 struct confirmation *confirmation_start(const struct confirmation_options *options)
 {
     struct confirmation *confirmation = memory_zero(sizeof *confirmation);
-    struct copy_evidence all = {0};
+    struct copy_evidence all = {};
     struct blob_record blob;
     struct catalog_txn txn;
 

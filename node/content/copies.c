@@ -506,7 +506,7 @@ static unsigned copies_place(struct copies *job, const struct copies_options *op
     struct catalog_txn txn;
     bool is_known;
 
-    *known = (struct blob_record){0};
+    *known = (struct blob_record){};
     catalog_read(job->worker->catalog, &txn);
     is_known = catalog_blob(&txn, &job->digest, known) == OK;
     catalog_read_end(&txn);

@@ -85,7 +85,7 @@ void far_fetch_tick(struct worker *worker, struct far_watch *watch, uint64_t now
 
     placement_here(worker, &placement);
     if (placement.n_far == 0) {
-        *watch = (struct far_watch){0};
+        *watch = (struct far_watch){};
         return;
     }
     control_status(worker->control, &log);

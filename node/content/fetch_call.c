@@ -44,7 +44,7 @@ static void call_one(struct worker *worker, uint64_t member, const struct digest
 void fetch_call(struct worker *worker, const struct session *session, uint64_t index)
 {
     unsigned copies = replication_setting_of(worker, bytes_of_string(session->repository)).copies;
-    struct blob_record record = {0};
+    struct blob_record record = {};
     struct catalog_txn txn;
     uint64_t ids[MEMBERS_MAX];
     size_t n;

@@ -68,7 +68,7 @@ static void load_over(struct manifest_load *load, enum error error)
 {
     struct buffer content = load->content;
 
-    load->content = (struct buffer){0};
+    load->content = (struct buffer){};
     if (error == OK && content.size <= CACHED_MAX) {
         cache_add_copy(load->worker->content->manifests->contents,
                        cache_key_of_digest(&load->digest), buffer_view(&content));

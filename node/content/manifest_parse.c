@@ -311,7 +311,7 @@ static enum error read_subject(const json_t *root, struct manifest *out, struct 
 {
     const json_t *subject = json_object_get(root, "subject");
     char media_type[MEDIA_TYPE_MAX + 1];
-    struct reference reference = {0};
+    struct reference reference = {};
     enum error error;
 
     if (subject == NULL || json_is_null(subject)) {
@@ -528,7 +528,7 @@ enum error manifest_parse(struct bytes content, struct bytes content_type, struc
     json_t *root;
     enum error error;
 
-    *out = (struct manifest){0};
+    *out = (struct manifest){};
     buffer_init(&out->annotations, ANNOTATIONS_SIZE_MAX);
     error = json_parse(content, MANIFEST_SIZE_MAX, &root, why);
     if (error != OK) {
@@ -549,7 +549,7 @@ void manifest_release(struct manifest *manifest)
 {
     free(manifest->references);
     buffer_release(&manifest->annotations);
-    *manifest = (struct manifest){0};
+    *manifest = (struct manifest){};
 }
 
 struct manifest_put manifest_put_of(const struct manifest *manifest, const struct digest *digest,

@@ -23,7 +23,7 @@ static void list_held(struct missing_files *search, uint64_t sizes[MISSING_FILES
     unsigned n_records = 0;
 
     search->n = 0;
-    search->cursor = (struct digest){0};
+    search->cursor = (struct digest){};
     catalog_read(search->catalog, &txn);
     BLOB_FOR_EACH (digest, blob, &txn, &after) {
         if (members_contain(blob.holders, blob.n_holders, search->member)) {

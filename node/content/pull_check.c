@@ -257,7 +257,7 @@ struct pull_check *pull_check_make(struct worker *worker, struct catalog_txn *tx
                                    const struct promotion *promotion,
                                    const struct evaluation *evaluation)
 {
-    struct digest_set added = {0};
+    struct digest_set added = {};
     struct pull_check *check;
 
     if (!evaluation->awaits_bucket && !may_commit(txn, evaluation)) {

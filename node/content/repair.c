@@ -391,7 +391,7 @@ static void update_status(struct repair *repair, uint64_t now)
     count_catalog(repair);
     /* Other content that still fails says so at its next attempt. */
     if (repair->unwritten.algorithm != 0 && !is_still_due(repair->worker, &repair->unwritten)) {
-        repair_note_write_failure(repair, &(struct digest){0}, &(struct reason){""});
+        repair_note_write_failure(repair, &(struct digest){}, &(struct reason){""});
     }
     repair->moving.bytes_per_second = repair_move_rate(repair, share->missing.blobs > 0);
     uv_mutex_lock(&repair->lock);
@@ -600,7 +600,7 @@ static size_t want_holders(struct repair *repair, const struct want *want,
 {
     unsigned copies = cluster_copies(repair->worker);
     uint64_t live[HOLDERS_MAX], others[MEMBERS_MAX];
-    struct blob_record record = {0};
+    struct blob_record record = {};
     struct placement placement;
     struct catalog_txn txn;
     size_t n = 0, n_live = 0, n_others;

@@ -137,7 +137,7 @@ static void held_work_cb(struct pool_work *work)
     struct worker *worker = job->worker;
 
     worker->content->held.jobs--;
-    worker->content->held.newest = (struct digest){0};
+    worker->content->held.newest = (struct digest){};
     held_start(worker);
     LIST_FOR_EACH (link, &job->checks) {
         list_remove(link);

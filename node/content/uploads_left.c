@@ -70,7 +70,7 @@ static void pack_targets(struct buffer *out, const struct session *session, uint
 
 static enum error leave_session(struct session *session, struct buffer *out, struct reason *why)
 {
-    static const struct digest none = {0};
+    static const struct digest none = {};
     bool is_open = session->state == SESSION_OPEN;
     uint64_t size = is_open ? session_size(session) : session->size;
     char name[UPLOAD_LEFT_MAX] = "";
@@ -333,7 +333,7 @@ void uploads_await(struct uploads *uploads)
 
 struct awaited_uploads uploads_count_awaited(struct uploads *uploads)
 {
-    struct awaited_uploads count = {0};
+    struct awaited_uploads count = {};
     uint64_t now_ms = clock_monotonic_ms();
 
     uv_mutex_lock(&uploads->lock);

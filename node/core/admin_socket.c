@@ -12,7 +12,7 @@
 
 #define BACKLOG 128
 
-static_assert(ADMIN_SOCKET_PATH_MAX == sizeof((struct sockaddr_un){0}.sun_path),
+static_assert(ADMIN_SOCKET_PATH_MAX == sizeof((struct sockaddr_un){}.sun_path),
               "the path must fit into a socket address");
 
 bool admin_socket_path(const char *data_dir, char out[ADMIN_SOCKET_PATH_MAX])

@@ -61,7 +61,7 @@ void client_tls_pair_release(struct client_tls_pair *pair)
 {
     buffer_release(&pair->certificate);
     secret_release(&pair->key);
-    *pair = (struct client_tls_pair){0};
+    *pair = (struct client_tls_pair){};
 }
 
 static bool is_worse(struct tls_context *fresh, struct tls_context *present)
@@ -130,7 +130,7 @@ static void read_pair(const struct config *config, struct client_tls_pair *pair)
 enum error client_tls_start(const struct config *config, struct client_tls_files *files,
                             struct tls_context **out, struct reason *why)
 {
-    struct client_tls_pair pair = {0};
+    struct client_tls_pair pair = {};
     enum error error;
 
     if (config->tls_certificate[0] != '\0') {
@@ -144,7 +144,7 @@ enum error client_tls_start(const struct config *config, struct client_tls_files
 enum error client_tls_open(const struct config *config, struct tls_context **out,
                            struct reason *why)
 {
-    struct client_tls_files files = {{0}, {0}};
+    struct client_tls_files files = {{}, {}};
 
     return client_tls_start(config, &files, out, why);
 }

@@ -22,7 +22,7 @@
 
 void config_init(struct config *config)
 {
-    *config = (struct config){0};
+    *config = (struct config){};
     for (const struct config_key *key = config_keys; key->name != NULL; key++) {
         if (key->initial == NULL) {
             continue;

@@ -20,7 +20,7 @@ const struct config_key config_keys[] = {
      __VA_ARGS__},
 #include "node/core/config_keys.def"
 #undef KEY
-    {0},
+    {},
 };
 static_assert(sizeof config_keys / sizeof config_keys[0] <= CONFIG_KEYS_MAX,
               "raise CONFIG_KEYS_MAX");

@@ -84,7 +84,7 @@ static bool four_is_public(const uint8_t address[4])
     static const struct {
         uint8_t bytes[4];
         unsigned prefix;
-    } reserved[] = {{{0}, 8},
+    } reserved[] = {{{}, 8},
                     {{10}, 8},
                     {{100, 64}, 10},
                     {{127}, 8},
@@ -98,7 +98,7 @@ static bool four_is_public(const uint8_t address[4])
                     {{198, 51, 100}, 24},
                     {{203, 0, 113}, 24},
                     {{224}, 3}}; /* Multicast and reserved addresses. */
-    uint8_t wide[16] = {0}, network[16] = {0};
+    uint8_t wide[16] = {}, network[16] = {};
     size_t i;
 
     memcpy(wide, address, 4);

@@ -157,7 +157,7 @@ enum error own_address_only(char host[HOST_MAX], struct reason *why)
 
 enum error own_address_towards(const char *peer, char host[HOST_MAX], struct reason *why)
 {
-    struct sockaddr_storage there, here = {0};
+    struct sockaddr_storage there, here = {};
     socklen_t size = sizeof here;
     char literal[RESOLVED_MAX];
     enum error error = resolver_wait(peer, literal, why);

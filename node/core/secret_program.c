@@ -175,7 +175,7 @@ struct secret_program *secret_program_start(uv_loop_t *loop, const struct secret
 {
     struct secret_program *program = memory_zero(sizeof *program);
     char *arguments[] = {(char *)(uintptr_t)ask->path, (char *)(uintptr_t)ask->argument, NULL};
-    uv_stdio_container_t streams[3] = {{.flags = UV_IGNORE}, {0}, {.flags = UV_IGNORE}};
+    uv_stdio_container_t streams[3] = {{.flags = UV_IGNORE}, {}, {.flags = UV_IGNORE}};
     uv_process_options_t options = {.file = ask->path,
                                     .args = arguments,
                                     .cwd = "/",

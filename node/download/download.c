@@ -403,7 +403,7 @@ static void begin(struct download *download)
                                .is_elsewhere = download->is_elsewhere,
                                .is_unshared = download->is_passing &&
                                               download->downloads->origin->is_tried_by_each};
-    struct source_demand demand = {0};
+    struct source_demand demand = {};
 
     LIST_FOR_EACH (item, &download->followers) {
         add_demand(&demand, container_of(item, struct follower, link));

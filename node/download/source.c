@@ -104,7 +104,7 @@ static void pass_on(struct source *source, enum error error, const struct reason
     source->trouble_error = error;
     source->trouble = *why;
     source->state = SOURCE_CHOOSING;
-    source->pace = (struct pace){0};
+    source->pace = (struct pace){};
     if (source->demand.is_own && !periodic_is_closing(&source->downloads->job)) {
         add_substitutes(source);
     }
@@ -472,7 +472,7 @@ static void leave_slow_member(struct source *source, enum pace_verdict verdict)
     source->state = SOURCE_MOVING;
     peer_cancel(&source->peer);
     if (verdict == PACE_GIVE_UP && at < source->n_holders) {
-        source->pace = (struct pace){0};
+        source->pace = (struct pace){};
         return;
     }
     source->next = at;

@@ -408,7 +408,7 @@ static void describe_leaving(struct catalog_txn *txn, const json_t *plan, json_t
 static void describe_promotion(struct catalog_txn *txn, struct bytes id, json_t *data)
 {
     json_t *details = json_object_get(data, "details"), *plan = json_incref(details);
-    struct promotion promotion = {0};
+    struct promotion promotion = {};
     bool is_known = promotion_load(txn, id, &promotion) == OK;
 
     if (is_known && json_object_get(details, "items") == NULL) {
@@ -460,7 +460,7 @@ static void describe_record(struct catalog_txn *txn, const struct audit_record *
 
 json_t *event_data_of_audit(struct catalog_txn *txn, const struct audit_record *record)
 {
-    struct event event = {0};
+    struct event event = {};
 
     describe_record(txn, record, &event);
     return event.data;
@@ -639,7 +639,7 @@ bool event_walk_next(struct catalog_txn *txn, struct event_walk *walk, struct ev
 {
     struct event_record row;
 
-    *out = (struct event){0};
+    *out = (struct event){};
     EVENT_FOR_EACH(row, txn, walk->after)
     {
         if (walk->left == 0) {

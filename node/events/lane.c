@@ -29,7 +29,7 @@ static void drop_next(struct lane *lane)
 void lane_forget(struct lane *lane)
 {
     drop_next(lane);
-    *lane = (struct lane){0};
+    *lane = (struct lane){};
 }
 
 static void load(struct lane *lane, const struct webhook_state *stored)
@@ -61,7 +61,7 @@ bool lane_follow(struct lane *lane, const struct webhook_record *webhook,
     lane->examined = lane->to_store = lane->position;
     lane->failures = 0;
     lane->format = webhook->format;
-    lane->search = (struct lane_search){0};
+    lane->search = (struct lane_search){};
     lane->taken = 0;
     lane->due_ms = lane->paced_ms;
     return true;
@@ -79,7 +79,7 @@ static void stop_failing(struct lane *lane)
     lane->error[0] = '\0';
     lane->failing_since_ms = 0;
     lane->failures = 0;
-    lane->search = (struct lane_search){0};
+    lane->search = (struct lane_search){};
 }
 
 static bool is_chat(const struct lane *lane)

@@ -281,7 +281,7 @@ void listener_make_room(struct http_listener *listener)
 bool listener_allow_long_head(struct connection *connection)
 {
     char address[64];
-    struct log_origin peer = {0};
+    struct log_origin peer = {};
 
     if (connection->has_long_head) {
         return true;

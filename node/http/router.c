@@ -270,7 +270,7 @@ enum error router_match_name(const struct router *router, enum http_method metho
     size_t n_literals = 0;
     struct path parts = {.n = 0};
 
-    *out = (struct route_match){0};
+    *out = (struct route_match){};
     if (!split(path, parts.components, PATH_MAX_COMPONENTS, &parts.n, &parts.has_slash)) {
         return ERROR_NOT_FOUND;
     }

@@ -354,7 +354,7 @@ static bool consider(struct promoter *promoter, const struct due *due, struct bu
         return false;
     }
     command_promotion_commit_checked(command, &promoter->propose.id, BYTES_LITERAL("caisson"),
-                                     due->id, &(struct digest){0}, due->level);
+                                     due->id, &(struct digest){}, due->level);
     return true;
 }
 
@@ -368,7 +368,7 @@ static bool commit_next(struct promoter *promoter)
         struct due due = promoter->large_due;
 
         if (bytes_equal(id, due.id)) {
-            promoter->large_due = (struct due){0};
+            promoter->large_due = (struct due){};
         } else {
             examine(promoter, id, &due);
         }
@@ -438,7 +438,7 @@ static void find_wanted(struct promoter *promoter, const char *id, struct eviden
     struct evaluation evaluation;
     struct catalog_txn txn;
 
-    *out = (struct evidence_wanted){0};
+    *out = (struct evidence_wanted){};
     catalog_read(promoter->worker->catalog, &txn);
     if (promotion_load(&txn, bytes_of_string(id), &promotion) == OK) {
         evaluate_stored(&txn, &promotion, agreed_time_ms(promoter->worker), &evaluation);
@@ -450,7 +450,7 @@ static void find_wanted(struct promoter *promoter, const char *id, struct eviden
 
 static void verify_next(struct promoter *promoter)
 {
-    struct evidence_wanted wanted = {0};
+    struct evidence_wanted wanted = {};
 
     while (!promoter->is_verifying && promoter->n_queued > 0) {
         find_wanted(promoter, promoter->queue[0], &wanted);
@@ -538,7 +538,7 @@ static void turn(struct promoter *promoter)
 
     PRE(!promoter->is_busy);
     pull_check_free(promoter->large_due.check); /* A failure may have cut the last turn short. */
-    promoter->large_due = (struct due){0};
+    promoter->large_due = (struct due){};
     promoter->turn = (struct watch_turn){
         .now_ms = now_ms,
         .evaluations_max = TURN_MAX,

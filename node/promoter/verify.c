@@ -658,12 +658,12 @@ void verify_start(struct worker *worker, struct verify *verify, struct evidence_
     PRE(wanted->n > 0);
     verify->worker = worker;
     verify->wanted = *wanted;
-    *wanted = (struct evidence_wanted){0};
+    *wanted = (struct evidence_wanted){};
     verify->next = verify->n_recorded = verify->n_proposing = 0;
     verify->is_canceled = verify->is_idle = false;
     verify->cb = cb;
     verify->former_keys = NULL;
-    verify->claim = (struct memory_claim){0};
+    verify->claim = (struct memory_claim){};
     evidence_facts_init(&verify->found);
     evidence_facts_init(&verify->former);
     pool_start(&worker->loop, &verify->work, open_work, opened_cb);

@@ -236,5 +236,5 @@ const struct route routes_blobs[] = {
           blob_get_handler),
     ROUTE(HTTP_GET_ | HTTP_HEAD_, "/mirror/{remote}/v2/{name}/blobs/{digest}", ACCESS_PULL,
           blob_get_handler),
-    {0},
+    {},
 };

@@ -246,5 +246,5 @@ const struct route routes_manifests[] = {
     ROUTE(HTTP_GET_, "/mirror/v2/{name}/referrers/{digest}", ACCESS_PULL, referrers_handler),
     ROUTE(HTTP_GET_, "/mirror/{remote}/v2/{name}/referrers/{digest}", ACCESS_PULL,
           referrers_handler),
-    {0},
+    {},
 };

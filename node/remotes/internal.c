@@ -93,5 +93,5 @@ static void get_blob(struct exchange *exchange)
 const struct route routes_remote_of_peers[] = {
     ROUTE(HTTP_GET_, "/internal/v1/remote/answers/{question}", ACCESS_PEER, get_answer),
     ROUTE(HTTP_GET_, "/internal/v1/remote/blobs/{digest}", ACCESS_PEER, get_blob),
-    {0},
+    {},
 };

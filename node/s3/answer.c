@@ -233,7 +233,7 @@ static bool visit_lifecycle(struct reading *reading, const char *path, const cha
     if (strcmp(path, "Rule") == 0) {
         reading->answer->is_set |= rule->removes && !rule->is_harmless &&
                                    (!rule->has_prefix || rule->has_our_prefix);
-        *rule = (struct rule){0};
+        *rule = (struct rule){};
     } else if (bytes_ends_with(bytes_of_string(path), BYTES_LITERAL("/Prefix"))) {
         rule->has_prefix = true;
         rule->has_our_prefix |= bytes_starts_with(ours, its) || bytes_starts_with(its, ours);
@@ -337,10 +337,10 @@ static bool is_receipt(const struct s3_reply *reply)
 enum s3_result s3_answer_read(const struct s3_reply *reply, struct s3_answer *out,
                               struct reason *why)
 {
-    struct refusal refusal = {0};
+    struct refusal refusal = {};
 
     if (xml_read(reply->body, refusal_cb, &refusal) != OK || !refusal.is_there) {
-        refusal = (struct refusal){0};
+        refusal = (struct refusal){};
     }
     if (reply->status / 100 != 2 || refusal.is_there) {
         return refuse(reply, &refusal, out, why);
@@ -369,5 +369,5 @@ void s3_answer_release(struct s3_answer *answer)
     free(answer->entries);
     free(answer->upload);
     free(answer->token);
-    *answer = (struct s3_answer){0};
+    *answer = (struct s3_answer){};
 }

@@ -122,7 +122,7 @@ static void program_cb(void *data, enum error error, struct bytes text,
 {
     struct s3_credentials *credentials = data;
     struct reason why = *failure;
-    struct s3_keys keys = {0};
+    struct s3_keys keys = {};
 
     credentials->program = NULL;
     if (error == OK) {

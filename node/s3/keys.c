@@ -129,9 +129,9 @@ static enum fit fit_of(struct bytes scope, const struct s3_place *place)
 enum error s3_keys_of_lines(struct bytes text, const struct s3_place *place, struct s3_keys *out,
                             struct reason *why)
 {
-    struct line lines[FITS_BUCKET + 1] = {0};
+    struct line lines[FITS_BUCKET + 1] = {};
 
-    *out = (struct s3_keys){0};
+    *out = (struct s3_keys){};
     while (text.size > 0) {
         struct bytes trimmed = bytes_trim(without_end(cut(&text, '\n'), "\r"));
         struct line line = line_split(trimmed);
@@ -163,7 +163,7 @@ enum error s3_keys_of_json(struct bytes text, struct s3_keys *out, struct reason
     const char *name;
     bool is_good = json_parse(text, S3_KEYS_TEXT_MAX, &document, NULL) == OK;
 
-    *out = (struct s3_keys){0};
+    *out = (struct s3_keys){};
     if (is_good) {
         json_object_foreach(document, name, value)
         {
@@ -188,7 +188,7 @@ static bool visit(void *data, const char *path, const char *text)
 
 enum error s3_keys_of_xml(struct bytes text, struct s3_keys *out, struct reason *why)
 {
-    *out = (struct s3_keys){0};
+    *out = (struct s3_keys){};
     return xml_read(text, visit, out) == OK && is_whole(out)
                ? OK
                : fail(why, ERROR_INVALID, "its response has no credentials");

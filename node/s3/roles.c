@@ -323,7 +323,7 @@ static void done_cb(struct hop *hop, void *data, enum error error, const struct 
 {
     struct s3_role *role = data;
     struct reason why = *failure;
-    struct s3_keys keys = {0};
+    struct s3_keys keys = {};
     uint64_t pause_ms;
 
     role->hop = NULL;

@@ -28,7 +28,7 @@ static struct scan_worker *worker_of(struct list *link)
 
 void scan_line_init(struct scan_line *line)
 {
-    *line = (struct scan_line){0};
+    *line = (struct scan_line){};
     for (size_t i = 0; i < SCAN_REASON_N; i++) {
         list_init(&line->waiting[i]);
     }

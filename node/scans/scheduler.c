@@ -240,7 +240,7 @@ void scan_scheduler_survey(const struct scheduler_view *view, size_t work)
     struct scan_survey *survey = &view->scheduler->survey;
     struct scan_context context = context_of(view);
     struct scheduler_view copy = *view;
-    struct table_key judged = {0}; /* The repository that the next two are about. */
+    struct table_key judged = {}; /* The repository that the next two are about. */
     enum scan_reason of_tags = SCAN_REASON_OLD;
     bool is_covered = false;
 

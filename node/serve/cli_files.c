@@ -316,5 +316,5 @@ static void get_file(struct exchange *exchange)
 
 const struct route routes_cli_files[] = {
     ROUTE(HTTP_GET_ | HTTP_HEAD_, "/cli/{file}", ACCESS_PUBLIC, get_file),
-    {0},
+    {},
 };

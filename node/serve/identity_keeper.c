@@ -172,7 +172,7 @@ static void timer_cb(uv_timer_t *timer)
 void identity_keeper_start(struct identity_keeper *keeper, struct node *node)
 {
     const char *directory = node->files->directory;
-    struct stat info = {0};
+    struct stat info = {};
     struct reason why;
 
     (void)stat(directory, &info); /* After a failure, each look reports the directory. */

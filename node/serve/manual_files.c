@@ -177,5 +177,5 @@ static void get_root(struct exchange *exchange)
 const struct route routes_manual_files[] = {
     ROUTE(HTTP_GET_ | HTTP_HEAD_, "/manual/", ACCESS_PUBLIC, get_root),
     ROUTE(HTTP_GET_ | HTTP_HEAD_, "/manual/{path}", ACCESS_PUBLIC, get_file),
-    {0},
+    {},
 };

@@ -91,7 +91,7 @@ static bool read_if_changed(struct node *node, struct buffer *certificate, struc
 {
     struct acme_record record;
     struct catalog_txn txn;
-    uint8_t id[SHA256_SIZE] = {0};
+    uint8_t id[SHA256_SIZE] = {};
     bool is_new = false;
 
     catalog_read(node->catalog, &txn);

@@ -221,7 +221,7 @@ static void take_text(struct client_tls_pair *pair, struct file_copy *copy, stru
     pair->error = copy->error;
     pair->why = copy->why;
     *out = copy->text;
-    copy->text = (struct buffer){0};
+    copy->text = (struct buffer){};
 }
 
 static void key_cb(struct file_read *read, struct file_copy *copy)

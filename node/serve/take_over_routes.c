@@ -249,7 +249,7 @@ static void step_start(struct exchange *exchange, enum error (*run)(struct pool_
 {
     struct step *step = memory_zero(sizeof *step);
     struct repair *repair = exchange_worker(exchange)->content->repair;
-    struct repair_status status = {0};
+    struct repair_status status = {};
     struct client_change change;
     struct catalog_txn txn;
 
@@ -339,5 +339,5 @@ const struct route routes_take_over_of_peers[] = {
     ROUTE(HTTP_POST_, TAKE_OVER_PATH "/decide", ACCESS_PEER, post_decide),
     ROUTE(HTTP_POST_, FENCE_PATH "/{from}", ACCESS_JOIN, post_notice),
     ROUTE(HTTP_GET_, FENCE_PATH "/{from}", ACCESS_JOIN, get_notice),
-    {0},
+    {},
 };

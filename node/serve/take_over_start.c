@@ -67,7 +67,7 @@ static size_t pass_on(struct bytes notice, struct member_call *calls, size_t n)
 [[noreturn]] static void stay_fenced(struct node *node, struct bytes notice, const json_t *facts,
                                      uint64_t self)
 {
-    struct member_call calls[MEMBERS_MAX] = {0};
+    struct member_call calls[MEMBERS_MAX] = {};
     size_t n = list_others(facts, self, calls);
 
     service_manager_ready(&node->watchdog);

@@ -31,7 +31,7 @@ static void timer_cb(uv_timer_t *timer)
 
     wait->is_visiting = true;
     wait->n_visited = 0;
-    wait->found = (struct transfers){0};
+    wait->found = (struct transfers){};
     visit_next(wait);
 }
 

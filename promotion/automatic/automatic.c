@@ -437,7 +437,7 @@ static struct bytes find_requester(struct taking *taking)
     struct catalog_txn *txn = taking->context->txn;
     struct bytes actor = taking->context->actor;
     struct tag_interval interval;
-    struct promotion promotion = {0};
+    struct promotion promotion = {};
     size_t size;
 
     if (item->n_tags > 0 &&

@@ -208,7 +208,7 @@ void apply_pipeline_put(const struct command_context *context, struct unpacker *
         return;
     }
     if (policy_find(context->txn, putting.name, &putting.before) != OK) {
-        putting.before = (struct policy_record){0};
+        putting.before = (struct policy_record){};
     }
     if (expected.algorithm != 0 && !digest_equal(&expected, &putting.before.revision)) {
         (void)outcome_fail(outcome, ERROR_CONFLICT,

@@ -58,7 +58,7 @@ static void check_tags(struct catalog_txn *txn, const struct promotion *promotio
 
         for (k = 0; k < item->n_tags; k++, n++) {
             const struct promotion_tag *tag = &item->tags[k];
-            struct tag_record record = {0};
+            struct tag_record record = {};
             bool is_there = catalog_tag(txn, item->target, tag->name, &record) == OK;
 
             if (is_there ? digest_equal(&record.digest, &tag->expect)

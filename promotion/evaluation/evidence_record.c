@@ -325,7 +325,7 @@ static void note_facts(struct catalog_txn *txn, const struct recording *recordin
 void apply_evidence_record(const struct command_context *context, struct unpacker *body,
                            struct outcome *outcome)
 {
-    struct recording recording = {0};
+    struct recording recording = {};
     struct reason why = {""};
     enum error error;
 

@@ -171,7 +171,7 @@ static void find(struct catalog_txn *txn, const struct promotion *promotion,
     bool takes_charts = takes_all && may_judge_charts(txn, evaluation);
     size_t i;
 
-    *out = (struct evidence_wanted){0};
+    *out = (struct evidence_wanted){};
     if ((!takes_attached && !takes_charts && !has_scans) ||
         policy_load(txn, promotion->pipeline, &out->pipeline, NULL) != OK) {
         return;
@@ -247,5 +247,5 @@ void evidence_wanted_release(struct evidence_wanted *wanted)
     }
     pipeline_release(wanted->pipeline);
     free(wanted->tasks);
-    *wanted = (struct evidence_wanted){0};
+    *wanted = (struct evidence_wanted){};
 }

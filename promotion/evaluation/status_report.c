@@ -88,8 +88,8 @@ void apply_status_put(const struct command_context *context, struct unpacker *bo
 {
     size_t n = unpack_array(body);
     bool has_repository = n == 7 && catalog_level(context->txn) >= LEVEL_9;
-    struct status_record status = {0};
-    struct buffer memory = {0};
+    struct status_record status = {};
+    struct buffer memory = {};
     struct bytes repository;
     struct blob_record blob;
     struct digest digest;

@@ -154,7 +154,7 @@ enum error public_key_open(EVP_PKEY *key, const char *hash, struct public_key *o
 void public_key_release(struct public_key *key)
 {
     EVP_PKEY_free(key->key);
-    *key = (struct public_key){0};
+    *key = (struct public_key){};
 }
 
 static const char *natural_hash(const struct public_key *key)

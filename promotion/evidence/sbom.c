@@ -43,7 +43,7 @@ static bool purl_decode(const char *purl, char text[PACKAGE_MAX + 1])
     char *out = text;
 
     while (*in != '\0' && out + 3 < text + PACKAGE_MAX) {
-        char digits[2] = {0};
+        char digits[2] = {};
         uint8_t byte = 0;
 
         if (*in == '%' && in[1] != '\0') {

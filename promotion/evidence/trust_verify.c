@@ -546,7 +546,7 @@ enum error trust_verify(const struct trust *trust, const struct signature_claim 
             out->key = key->key.spki;
             out->has_unread_material = has_material;
             /* A key needs no entry and no time, but an entry of a trusted log must be right. */
-            error = log_verify(trust, claim, BYTES_NONE, now_ms, &(struct proven){0}, refusal);
+            error = log_verify(trust, claim, BYTES_NONE, now_ms, &(struct proven){}, refusal);
             return error == OK ? signer_check_time(out, now_ms, refusal) : error;
         }
     }

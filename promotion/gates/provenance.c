@@ -245,7 +245,7 @@ static void verifier_of(const struct evidence_case *one, const struct evidence_f
 
     (void)one;
     (void)fact;
-    *out = (struct digest){0};
+    *out = (struct digest){};
     if (verifier.size > 0) {
         digest_of(DIGEST_SHA256, verifier, out);
     }
@@ -254,7 +254,7 @@ static void verifier_of(const struct evidence_case *one, const struct evidence_f
 static void check(struct evidence_case *one, evidence_choice is_of_type, const char *what,
                   const char *code)
 {
-    struct evidence_fact first = {0};
+    struct evidence_fact first = {};
     bool is_there, is_revoked;
 
     evidence_keep(one, is_of_type);

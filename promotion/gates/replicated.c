@@ -152,7 +152,7 @@ static void count_closure(const struct gate_input *input, const struct site_reco
 static struct copies_count count_copies(const struct gate_input *input,
                                         const struct site_record *site)
 {
-    struct copies_count count = {0};
+    struct copies_count count = {};
 
     for (size_t i = 0; i < input->promotion->n_items; i++) {
         count_closure(input, site, &input->promotion->items[i], &count);

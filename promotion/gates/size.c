@@ -123,7 +123,7 @@ static void check_growth(const struct gate_input *input, const struct promotion_
     size_t i;
 
     for (i = 0; i < item->n_tags && out->result == GATE_PASS; i++) {
-        struct largest current = {0};
+        struct largest current = {};
 
         if (item->tags[i].expect.algorithm == 0) {
             continue;
@@ -144,13 +144,13 @@ static void check_growth(const struct gate_input *input, const struct promotion_
 static void decide(const struct gate_input *input, struct gate_outcome *out)
 {
     const struct size_settings *settings = input->gate->settings;
-    struct largest all = {0};
+    struct largest all = {};
     char image[BYTE_SIZE_TEXT_MAX], layer[BYTE_SIZE_TEXT_MAX];
     size_t i;
 
     for (i = 0; i < input->promotion->n_items && out->result == GATE_PASS; i++) {
         const struct promotion_item *item = &input->promotion->items[i];
-        struct largest largest = {0};
+        struct largest largest = {};
 
         if (!image_walk(input->txn, item->source, &item->root, measure, &largest)) {
             gate_refuse(out, GATE_FAIL, "IMAGE_INCOMPLETE");

@@ -229,7 +229,7 @@ static bool has_room_for_team(const struct command_context *context)
 void apply_hold_put(const struct command_context *context, struct unpacker *body,
                     struct outcome *outcome)
 {
-    struct hold hold = {0};
+    struct hold hold = {};
     size_t n = unpack_array(body);
     bool has_flag = n == 10 && catalog_level(context->txn) >= LEVEL_9;
     struct bytes before;

@@ -42,7 +42,7 @@ static struct digest image_under(struct catalog_txn *txn, struct bytes repositor
 {
     struct tag_record record;
 
-    return catalog_tag(txn, repository, tag, &record) == OK ? record.digest : (struct digest){0};
+    return catalog_tag(txn, repository, tag, &record) == OK ? record.digest : (struct digest){};
 }
 
 /* Returns false if the item is not valid. Planning then says why. */

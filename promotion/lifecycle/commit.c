@@ -356,7 +356,7 @@ void apply_promotion_commit(const struct command_context *context, struct unpack
 {
     struct promotion promotion;
     struct bytes id, note_code = BYTES_NONE, note_text = BYTES_NONE;
-    struct digest checked = {0};
+    struct digest checked = {};
     size_t n = unpack_array(body), most = catalog_level(context->txn) < LEVEL_8 ? 1 : 3;
 
     id = unpack_string(body, PROMOTION_ID_SIZE);

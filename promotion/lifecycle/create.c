@@ -468,7 +468,7 @@ static bool is_stored(struct catalog_txn *txn, struct bytes id)
 static bool is_in_history(struct catalog_txn *txn, struct bytes ids, size_t n_stages,
                           struct outcome *outcome)
 {
-    struct promotion promotion = {0};
+    struct promotion promotion = {};
     struct bytes id = linked_id(ids, 0);
     bool is_kept = promotion_load(txn, id, &promotion) == OK;
 
@@ -561,7 +561,7 @@ static bool read_creation(struct unpacker *in, enum command_kind kind, struct cr
 static void apply_creation(const struct command_context *context, struct unpacker *body,
                            enum command_kind kind, struct outcome *outcome)
 {
-    struct creation creation = {0};
+    struct creation creation = {};
     struct reason why = {""};
 
     if (!read_creation(body, kind, &creation)) {

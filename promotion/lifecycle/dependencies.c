@@ -119,7 +119,7 @@ void dependencies_find(const struct promotion *promotion, const struct evaluatio
 void dependencies_release(struct dependencies *dependencies)
 {
     free(dependencies->topics);
-    *dependencies = (struct dependencies){0};
+    *dependencies = (struct dependencies){};
 }
 
 uint64_t dependencies_next_ms(const struct evaluation *evaluation, uint64_t now_ms)
@@ -188,7 +188,7 @@ void change_set_read(struct change_set *set, struct catalog *catalog, uint64_t *
 void change_set_release(struct change_set *set)
 {
     free(set->slots);
-    *set = (struct change_set){0};
+    *set = (struct change_set){};
 }
 
 bool change_set_has_record(const struct change_set *set, uint64_t record_key)

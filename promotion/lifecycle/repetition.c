@@ -234,7 +234,7 @@ static bool trace_tag(struct catalog_txn *txn, const struct promotion *request,
                       struct promotion *last)
 {
     struct bytes id = origin_of(txn, item, tag->name);
-    struct promotion loaded = {0};
+    struct promotion loaded = {};
     const struct promotion *origin = bytes_equal(id, last->id) ? last : &loaded;
     const struct promotion_item *brought;
     const struct promotion_tag *set;
@@ -262,7 +262,7 @@ bool repetition_find_achieved(struct catalog_txn *txn, const struct pipeline *pi
                               char id[PROMOTION_ID_SIZE + 1])
 {
     const struct stage *stage = pipeline_stage(pipeline, request->to);
-    struct promotion last = {0};
+    struct promotion last = {};
     /* A new release ends at its first tag. */
     bool is_achieved = catalog_level(txn) >= LEVEL_10 && promotion_is(request, KIND_PROMOTE) &&
                        are_tags_set(txn, request) && plan_brings_nothing(txn, request) &&

@@ -68,7 +68,7 @@ void replan_save(const struct command_context *context, const struct pipeline *p
 
     PRE(promotion->state == PROMOTION_OPEN && promotion_size(promotion) > 0);
     end_old_plan(context->txn, promotion->id);
-    promotion->candidate = (struct digest){0};
+    promotion->candidate = (struct digest){};
     if (promotion->n_items > 0) {
         candidate_of(pipeline, promotion, &candidate);
         promotion->candidate = candidate.id;

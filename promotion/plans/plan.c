@@ -190,7 +190,7 @@ static enum error check_duplicates(struct catalog_txn *txn, const struct promoti
 static void hash_plan(struct catalog_txn *txn, const struct stage *stage,
                       struct promotion *promotion)
 {
-    static const struct digest none = {0};
+    static const struct digest none = {};
     struct buffer packed;
     size_t i, k;
 
@@ -429,7 +429,7 @@ static void expect_tags(struct catalog_txn *txn, const struct promotion_request 
         if (!is_given) {
             tag->expect = catalog_tag(txn, item->target, tag->name, &record) == OK
                               ? record.digest
-                              : (struct digest){0};
+                              : (struct digest){};
         }
     }
 }

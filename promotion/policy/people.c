@@ -81,7 +81,7 @@ enum error people_parse(const json_t *object, const char *place, const json_t *g
     uint64_t min = 1;
     enum error error = document_number(object, place, "min", 1, DOCUMENT_NAMES_MAX, &min, why);
 
-    *out = (struct people_rule){0};
+    *out = (struct people_rule){};
     if (error == OK) {
         error = parse_names(object, place, groups, out, why);
     }

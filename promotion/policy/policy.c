@@ -134,7 +134,7 @@ static void set_rules(struct catalog_txn *txn, const struct pipeline *pipeline)
 uint64_t policy_save(const struct command_context *context, const struct pipeline *pipeline)
 {
     struct bytes name = bytes_of_string(pipeline->name);
-    struct policy_record before = {0};
+    struct policy_record before = {};
     struct buffer document, record;
     struct table_key key;
     uint64_t number;

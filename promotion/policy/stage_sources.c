@@ -43,7 +43,7 @@ bool stage_comes_after(const struct stage *stage, const struct stage *earlier)
 
 unsigned stage_steps_to_end(const struct pipeline *pipeline, const struct stage *stage)
 {
-    unsigned steps[STAGES_MAX] = {0};
+    unsigned steps[STAGES_MAX] = {};
     const struct stage *source;
 
     /* Each round finds the paths that are one promotion longer. */

@@ -59,7 +59,7 @@ static void list_references(const struct manifest_record *record, struct referen
 {
     struct reference ref;
 
-    *out = (struct references){0};
+    *out = (struct references){};
     REFERENCE_FOR_EACH (ref, record) {
         /* The config of a signature manifest repeats its layers and changes with them. */
         if (ref.kind == REFERENCE_CONFIG) {
@@ -79,7 +79,7 @@ static bool read_references(struct catalog_txn *txn, struct bytes repository,
 {
     struct manifest_record record;
 
-    *out = (struct references){0};
+    *out = (struct references){};
     if (catalog_manifest(txn, repository, digest, &record) != OK) {
         return false;
     }
@@ -108,7 +108,7 @@ enum attachment_step attachment_decide(struct catalog_txn *txn, struct bytes sou
                                        const struct digest *manifest)
 {
     enum attachment_step step = ATTACHMENT_CONFLICT;
-    struct references ours, theirs = {0};
+    struct references ours, theirs = {};
     struct tag_record current;
 
     if (catalog_tag(txn, target, tag, &current) != OK) {
@@ -135,7 +135,7 @@ bool attachment_is_union(struct catalog_txn *txn, struct bytes source, const str
                          struct bytes target, const struct digest *theirs,
                          const struct manifest_record *facts)
 {
-    struct references lists[3] = {{0}}, both = {0};
+    struct references lists[3] = {}, both = {};
     /* The facts come from a command, so nobody has checked them yet. */
     bool is_union = references_check(facts->references) == OK &&
                     read_references(txn, source, ours, &lists[1]) &&

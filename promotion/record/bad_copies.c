@@ -54,7 +54,7 @@ static void audit_copy(const struct command_context *context, const struct bad_c
 void apply_copies_bad(const struct command_context *context, struct unpacker *body,
                       struct outcome *outcome)
 {
-    struct bad_copy copies[BAD_COPIES_MAX] = {0};
+    struct bad_copy copies[BAD_COPIES_MAX] = {};
     struct member_record member;
     uint64_t id;
     size_t n, i;

@@ -309,7 +309,7 @@ enum error closure_find(struct catalog_txn *txn, struct bytes repository, const 
     struct manifest_record record;
     size_t i;
 
-    *out = (struct closure){0};
+    *out = (struct closure){};
     if (catalog_manifest(txn, repository, root, &record) != OK) {
         search_fail(&search, ERROR_MANIFEST_UNKNOWN, root, "is not there");
         return search.error;
@@ -336,7 +336,7 @@ void closure_release(struct closure *closure)
 {
     free(closure->entries);
     free(closure->tags);
-    *closure = (struct closure){0};
+    *closure = (struct closure){};
 }
 
 /* --- the check for runnable content ----------------------------------------------------------- */

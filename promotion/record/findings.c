@@ -412,5 +412,5 @@ void findings_release(struct findings *findings)
     free(findings->unverified);
     free(findings->others);
     free(findings->withdrawn);
-    *findings = (struct findings){0};
+    *findings = (struct findings){};
 }

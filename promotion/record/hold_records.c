@@ -449,7 +449,7 @@ static void add_children(const struct manifest_record *manifest, struct digest_s
 bool hold_allows_pull(struct catalog_txn *txn, struct bytes repository, const struct digest *digest,
                       const struct manifest_record *manifest, uint64_t now_ms, struct hold *out)
 {
-    struct digest_set children = {0};
+    struct digest_set children = {};
     bool is_allowed = true;
     struct hold hold;
 

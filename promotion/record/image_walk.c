@@ -76,7 +76,7 @@ static bool is_repeat(struct walk *walk, const struct image_cursor *cursor)
     struct {
         uint8_t index[DIGEST_RAW_MAX], manifest[DIGEST_RAW_MAX];
         char platform[PLATFORM_TEXT_MAX + 1];
-    } entry = {0};
+    } entry = {};
     struct digest key;
 
     if (!walk->skips_repeats || cursor->depth == 0) {

@@ -169,7 +169,7 @@ void promotion_destroy(struct promotion *promotion)
     free(promotion->memory);
     free(promotion->targets);
     free(promotion->new_tags);
-    *promotion = (struct promotion){0};
+    *promotion = (struct promotion){};
 }
 
 static struct table_key key_of(const char *kind, struct bytes a, struct bytes b)

@@ -178,7 +178,7 @@ void command_proof_ask(struct buffer *out, const struct command_id *id, struct b
 /* Delete the oldest proof and its statements if there are too many. */
 static void forget_oldest(struct catalog_txn *txn)
 {
-    char oldest[PROMOTION_ID_SIZE] = {0};
+    char oldest[PROMOTION_ID_SIZE] = {};
     struct bytes id = bytes_of(oldest, sizeof oldest);
     struct table_key key;
     struct proof proof;
@@ -352,7 +352,7 @@ static void copies_note(const struct command_context *context, const struct proo
 void apply_proof_answer(const struct command_context *context, struct unpacker *body,
                         struct outcome *outcome)
 {
-    uint8_t bits[PROOF_BITS_MAX] = {0};
+    uint8_t bits[PROOF_BITS_MAX] = {};
     struct bytes id, document, signature;
     struct reason why = {""};
     struct proof proof;

@@ -88,7 +88,7 @@ void kept_tags_find(struct catalog_txn *txn, const struct stage *stage, struct b
                     const struct promotion *rollback, kept_tag_visit visit, void *data)
 {
     struct search search = {.rollback = rollback, .visit = visit, .data = data};
-    struct digest digest = {0};
+    struct digest digest = {};
 
     releases_open(txn, stage, repository, &ENVIRONMENT_NOW, &search.after);
     if (rollback->state == PROMOTION_OPEN) {

@@ -81,7 +81,7 @@ static bool choose_current(const struct choosing *choosing, struct release_list 
                            struct lockfile_choice *out)
 {
     /* Each entry belongs to the release at the same position in the list. */
-    struct last_tag tags[RELEASES_MAX] = {0};
+    struct last_tag tags[RELEASES_MAX] = {};
     const struct release *leader, *chosen;
     struct environment_tag tag;
     size_t n = 0;

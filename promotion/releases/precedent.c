@@ -63,7 +63,7 @@ static struct digest holder_of(const struct comparison *comparison, struct bytes
 
     return catalog_tag(comparison->target.txn, comparison->target.repository, tag, &record) == OK
                ? record.digest
-               : (struct digest){0};
+               : (struct digest){};
 }
 
 static bool has_ever_named(const struct comparison *comparison, struct bytes tag)

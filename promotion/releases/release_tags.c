@@ -65,7 +65,7 @@ bool releases_find_highest(struct releases *releases, struct digest *out)
     unsigned n = 0;
 
     PRE(releases->instant.is_now);
-    *out = best.size > 0 ? leader->digest : (struct digest){0};
+    *out = best.size > 0 ? leader->digest : (struct digest){};
     NEWEST_TAG_FOR_EACH (tag, releases->txn, releases->repository, &start) {
         struct tag_record record;
         struct version version;

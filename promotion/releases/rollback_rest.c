@@ -44,7 +44,7 @@ static bool find_new_move(struct catalog_txn *txn, const struct promotion *rollb
     struct tag_interval last;
 
     INTERVAL_FOR_EACH_BACK (last, txn, repository, tag->name, 1) {
-        *now = last.to_index == 0 ? last.digest : (struct digest){0};
+        *now = last.to_index == 0 ? last.digest : (struct digest){};
         return !digest_equal(now, &tag->expect) &&
                (last.to_index == 0 ? last.from_ms : last.to_ms) > rollback->created_ms;
     }

@@ -136,9 +136,9 @@ static void add_implied(struct catalog_txn *txn, struct bytes repository, struct
 static size_t find_implied(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
                            uint64_t from_ms, uint64_t to_ms, size_t max, struct buffer *out)
 {
-    struct digest later = {0}, restored = {0}; /* restored: the walk is within a rollback. */
+    struct digest later = {}, restored = {}; /* restored: the walk is within a rollback. */
     struct withdrawal end = {.state = WITHDRAWAL_NONE};
-    struct digest_set seen = {0};
+    struct digest_set seen = {};
     struct tag_interval interval;
     size_t n = 0, certain_size = 0;
 
@@ -147,11 +147,11 @@ static size_t find_implied(struct catalog_txn *txn, struct bytes repository, str
 
         n++;
         if (is_direct) {
-            restored = (struct digest){0};
+            restored = (struct digest){};
             if (interval.to_index != 0 && interval.to_ms < from_ms) {
                 break;
             }
-            end = interval.to_ms < to_ms ? end_of(txn, &interval) : (struct withdrawal){0};
+            end = interval.to_ms < to_ms ? end_of(txn, &interval) : (struct withdrawal){};
             restored = end.state == WITHDRAWAL_BY_ROLLBACK ? later : restored;
         }
         /* Only the last time that an image had the tag counts. */
@@ -321,7 +321,7 @@ void withdrawals_close(struct withdrawals *withdrawals)
 static void find_withdrawn_index(struct withdrawals *withdrawals, struct withdrawal *found)
 {
     const struct digest part = found->digest;
-    struct digest index = {0};
+    struct digest index = {};
 
     if (!withdrawals->has_records ||
         !catalog_is_referred(withdrawals->txn, withdrawals->repository, &part) ||

@@ -228,7 +228,7 @@ static void add_parts(struct protection *protection, const struct digest *index)
 
 static void gather_parts(struct protection *protection)
 {
-    struct digest last = {0}; /* Leases are in the order of their manifests. */
+    struct digest last = {}; /* Leases are in the order of their manifests. */
     size_t n_seen = 0;
     struct lease lease;
 

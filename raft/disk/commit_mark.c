@@ -30,11 +30,11 @@ static enum error open_mark(const char *directory, int flags, int *fd, struct re
 
 void commit_mark_read(const char *directory, struct commit_mark *out)
 {
-    uint8_t bytes[MARK_SIZE] = {0};
+    uint8_t bytes[MARK_SIZE] = {};
     size_t n = 0;
     int fd;
 
-    *out = (struct commit_mark){0};
+    *out = (struct commit_mark){};
     if (open_mark(directory, O_RDONLY, &fd, NULL) != OK) {
         return;
     }

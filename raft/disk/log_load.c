@@ -47,7 +47,7 @@ void segment_list_add(struct segment_list *list, struct segment_entry entry)
 void segment_list_release(struct segment_list *list)
 {
     free(list->items);
-    *list = (struct segment_list){0};
+    *list = (struct segment_list){};
 }
 
 void segment_list_truncate(struct segment_list *list, uint64_t index)
@@ -87,7 +87,7 @@ static enum error list_segments(const char *directory, struct segment_list *out,
         return fail_errno(why, errno, "open directory %s", directory);
     }
     while ((item = readdir(dir)) != NULL) {
-        struct segment_entry entry = {0};
+        struct segment_entry entry = {};
 
         if (parse_name(item->d_name, &entry.number)) {
             segment_list_add(out, entry);

@@ -639,7 +639,7 @@ void log_thread_start(struct log_thread *log, uv_loop_t *loop, const char *direc
                                .low_space = low_space,
                                .data = data};
     loaded->fd = -1;
-    loaded->segments = (struct segment_list){0};
+    loaded->segments = (struct segment_list){};
     list_init(&log->queue);
     list_init(&log->votes);
     list_init(&log->finished);

@@ -104,7 +104,7 @@ void batch_init(struct batch *batch, size_t size_max)
 void batch_release(struct batch *batch)
 {
     free(batch->bytes);
-    *batch = (struct batch){0};
+    *batch = (struct batch){};
 }
 
 void batch_start(struct batch *batch, const struct segment_header *segment,

@@ -46,7 +46,7 @@ static enum error read_pieces(int fd, struct segment_image *image, struct reason
 
 static enum error read_file(int fd, struct segment_image *image, struct reason *why)
 {
-    uint8_t head[SEGMENT_HEADER_SIZE] = {0};
+    uint8_t head[SEGMENT_HEADER_SIZE] = {};
     struct stat info;
     enum error error;
     size_t n;
@@ -166,7 +166,7 @@ static bool restore_batch(struct segment_image *image, const struct log_position
 enum error segment_image_write_back(const struct segment_image *image, int fd,
                                     const struct batch_view *last, struct reason *why)
 {
-    uint8_t head[SLOT_HEADER_SIZE] = {0};
+    uint8_t head[SLOT_HEADER_SIZE] = {};
     struct bytes batch = {NULL, 0};
     enum error error = OK;
 

@@ -139,7 +139,7 @@ static void write_header(struct snapshot_writer *writer, const char *cluster,
                          const struct snapshot_about *about)
 {
     struct bytes configuration = buffer_view(&about->configuration);
-    uint8_t head[SNAPSHOT_HEADER_SIZE] = {0};
+    uint8_t head[SNAPSHOT_HEADER_SIZE] = {};
 
     put_u32(head, SNAPSHOT_MAGIC);
     put_u32(head + 4, SNAPSHOT_VERSION);

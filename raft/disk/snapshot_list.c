@@ -58,7 +58,7 @@ enum error snapshot_names_read(const char *directory, struct snapshot_names *out
     DIR *dir = opendir(directory);
     struct dirent *item;
 
-    *out = (struct snapshot_names){0};
+    *out = (struct snapshot_names){};
     if (dir == NULL) {
         return fail_errno(why, errno, "open directory %s", directory);
     }
@@ -80,7 +80,7 @@ enum error snapshot_names_read(const char *directory, struct snapshot_names *out
 void snapshot_names_release(struct snapshot_names *names)
 {
     free(names->items);
-    *names = (struct snapshot_names){0};
+    *names = (struct snapshot_names){};
 }
 
 enum error snapshot_list_prune(const char *directory, size_t keep, uint64_t *previous,
@@ -134,7 +134,7 @@ enum error snapshot_check(const char *path, const char *cluster, const struct sn
         buffer_append(&about->configuration, encoded);
     }
     if (error != OK) {
-        *about = (struct snapshot_about){0};
+        *about = (struct snapshot_about){};
     }
     snapshot_reader_close(reader);
     return error;

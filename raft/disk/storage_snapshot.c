@@ -127,11 +127,11 @@ enum error storage_reconcile(struct storage *storage, struct reason *why)
                                             &storage->newest, &found, &n_damaged, &damage);
 
     if (error != OK) {
-        storage->newest = (struct snapshot_about){0};
+        storage->newest = (struct snapshot_about){};
         return fail(why, error, "%s", damage.text);
     }
     if (!found) {
-        storage->newest = (struct snapshot_about){0};
+        storage->newest = (struct snapshot_about){};
     }
     error = found ? reconcile_with(storage, n_damaged, why)
                   : reconcile_without(storage, n_damaged, why);
@@ -223,7 +223,7 @@ static void about_move(struct snapshot_about *to, struct snapshot_about *from)
 {
     snapshot_about_release(to);
     *to = *from;
-    *from = (struct snapshot_about){0};
+    *from = (struct snapshot_about){};
 }
 
 static void start_job(struct storage *storage, struct storage_snapshot *request,

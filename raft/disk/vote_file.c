@@ -113,7 +113,7 @@ static enum error write_slots(const struct vote_file *file, struct reason *why)
 static enum error write_whole(const struct vote_file *file, const char *directory,
                               struct reason *why)
 {
-    uint8_t content[FILE_SIZE] = {0};
+    uint8_t content[FILE_SIZE] = {};
 
     slot_encode(file, content);
     slot_encode(file, content + SLOT_B);

@@ -13,7 +13,7 @@
 
 void chunk_sums_init(struct chunk_sums *sums)
 {
-    *sums = (struct chunk_sums){0};
+    *sums = (struct chunk_sums){};
 }
 
 void chunk_sums_release(struct chunk_sums *sums)

@@ -99,7 +99,7 @@ static enum error place_once(struct blob_store *store, const char *staging,
                              const struct digest *digest, const char *path, struct reason *why)
 {
     int directory = blob_directory(store, digest);
-    struct placed placed = {0};
+    struct placed placed = {};
     enum error error = place_name(store, staging, digest, path, &placed, why);
 
     if (error == OK && blob_shard_sync(directory, path, why) != OK) {

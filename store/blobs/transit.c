@@ -72,5 +72,5 @@ void transit_end(struct blob_store *store, struct transit *transit)
     atomic_store(&store->transit.before_until_ms, clock_monotonic_ms() + REMOVAL_MS);
     store->transit.reserved -= transit->size;
     set_written(store, store->transit.written - transit->written);
-    *transit = (struct transit){0};
+    *transit = (struct transit){};
 }

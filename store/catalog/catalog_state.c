@@ -71,7 +71,7 @@ void catalog_load_state(struct catalog *catalog)
     table_file_begin(catalog->current, false, &txn);
     table_file_local(&txn, &local);
     __atomic_store_n(&catalog->applied_index, local.applied_index, __ATOMIC_RELEASE);
-    catalog->state = (struct apply_state){0};
+    catalog->state = (struct apply_state){};
     if (table_get(&txn, TABLE_META, STATE_KEY, &value) == OK) {
         unpack_start(&in, value);
         unpack_array_of(&in, 4);

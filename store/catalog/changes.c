@@ -34,7 +34,7 @@ uint64_t change_head(struct bytes key)
 /* The keys of these tables begin with a repository and a digest. */
 static struct digest manifest_of(enum table table, struct bytes key)
 {
-    struct digest digest = {0};
+    struct digest digest = {};
 
     if (table == TABLE_REPOSITORY_MANIFESTS || table == TABLE_TAGS_BY_DIGEST ||
         table == TABLE_LEASES) {

@@ -37,7 +37,7 @@ void member_pack(struct buffer *out, const struct member_record *member)
 
 void member_unpack(struct unpacker *in, struct member_record *out)
 {
-    *out = (struct member_record){0};
+    *out = (struct member_record){};
     unpack_array_of(in, 5);
     out->id = unpack_uint(in);
     out->name = unpack_string(in, MEMBER_NAME_MAX);

@@ -145,7 +145,7 @@ static bool go_back(struct glob_match *match, struct bytes name)
 
 bool repository_glob_match(struct bytes glob, struct bytes name)
 {
-    struct glob_match match = {0};
+    struct glob_match match = {};
 
     for (;;) {
         if (match.pattern < glob.size && glob.data[match.pattern] == '*') {

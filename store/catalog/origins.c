@@ -25,7 +25,7 @@ enum error origin_read(struct bytes packed, struct image_origin *out)
 {
     struct unpacker in;
 
-    *out = (struct image_origin){0};
+    *out = (struct image_origin){};
     if (packed.size == 0) {
         return OK;
     }

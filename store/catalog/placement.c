@@ -222,7 +222,7 @@ bool placement_has_quorum(const struct placement *placement, const uint64_t *hol
 bool placement_majorities_span_zones(const struct placement *placement, const uint64_t *voters,
                                      size_t n)
 {
-    size_t in_zone[MEMBERS_MAX] = {0}, most = 0, n_known = 0;
+    size_t in_zone[MEMBERS_MAX] = {}, most = 0, n_known = 0;
 
     for (size_t i = 0; i < placement->n; i++) {
         if (members_contain(voters, n, placement->ids[i])) {
@@ -285,7 +285,7 @@ static size_t sort_by_score(const struct placement *placement, unsigned slot, bo
 static size_t rank_some(const struct placement *placement, unsigned slot, bool witnesses,
                         uint64_t *out)
 {
-    uint8_t order[MEMBERS_MAX], turns[MEMBERS_MAX], in_zone[MEMBERS_MAX] = {0};
+    uint8_t order[MEMBERS_MAX], turns[MEMBERS_MAX], in_zone[MEMBERS_MAX] = {};
     size_t n = sort_by_score(placement, slot, witnesses, order), n_out = 0;
 
     for (size_t i = 0; i < n; i++) {

@@ -42,7 +42,7 @@ struct prune_mark catalog_prune_mark(struct catalog_txn *txn, enum history_part 
 
     return table_get(txn, TABLE_COLLECTION, table_key_view(&key), &value) == OK
                ? mark_read(value)
-               : (struct prune_mark){0};
+               : (struct prune_mark){};
 }
 
 struct table_cursor tag_prune_cursor(struct catalog_txn *txn)

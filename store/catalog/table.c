@@ -430,7 +430,7 @@ static int cursor_open(struct table_cursor *cursor, MDB_val *key, MDB_val *value
 bool table_cursor_next(struct table_cursor *cursor)
 {
     MDB_cursor_op step = cursor->is_backward ? MDB_PREV : MDB_NEXT;
-    MDB_val key = {0}, value = {0};
+    MDB_val key = {}, value = {};
     int code;
 
     if (cursor->is_over) {

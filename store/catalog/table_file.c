@@ -272,7 +272,7 @@ void table_file_local(struct catalog_txn *txn, struct local_record *out)
     MDB_val key = local_key(), value;
     int code = mdb_get(txn->mdb, txn->file->local, &key, &value);
 
-    *out = (struct local_record){0};
+    *out = (struct local_record){};
     if (code == MDB_NOTFOUND) {
         return;
     }

@@ -154,7 +154,7 @@ static void report(const struct pull *pull, uint64_t begun_ns)
 int main(int argc, char **argv)
 {
     static struct range ranges[AT_ONCE_MAX];
-    struct pull pull = {0};
+    struct pull pull = {};
     struct epoll_event events[AT_ONCE_MAX];
     unsigned long at_once;
     uint64_t begun_ns;

@@ -73,7 +73,7 @@ static int intercept_syncs(void)
         struct pollfd arrival = {listener, end - first < WAITING_MAX ? POLLIN : 0, 0};
         int64_t left_ns = first < end ? waiting[first % WAITING_MAX].due_ns - now_ns() : SECOND_NS;
         struct timespec left = {left_ns / SECOND_NS, left_ns % SECOND_NS};
-        struct seccomp_notif sync = {0};
+        struct seccomp_notif sync = {};
 
         if (left_ns <= 0) {
             struct seccomp_notif_resp answer = {.id = waiting[first++ % WAITING_MAX].id,

@@ -108,7 +108,7 @@ int main(int argc, char **argv)
     static const struct route routes[] = {
         ROUTE(HTTP_GET_, "/checked", ACCESS_PUBLIC, get_checked),
         ROUTE(HTTP_GET_, "/plain", ACCESS_PUBLIC, get_plain),
-        {0},
+        {},
     };
     static const struct route *const tables[] = {routes, NULL};
     static struct worker worker;

@@ -79,7 +79,7 @@ static void verify(EVP_PKEY *key, const struct jwt *jwt)
 int main(int argc, char **argv)
 {
     static char texts[2][64 * 1024];
-    uint64_t until_ns, begun_ns, spent_ns[2] = {0}, n[2] = {0};
+    uint64_t until_ns, begun_ns, spent_ns[2] = {}, n[2] = {};
     struct bytes keys, token;
     struct jwk_cache *cache;
     struct reason why;

@@ -61,7 +61,7 @@ static void must(enum error error, const struct reason *why)
 
 static struct command_id next_id(struct load *load)
 {
-    struct command_id id = {{0}};
+    struct command_id id = {};
 
     load->ids++;
     memcpy(id.bytes, &load->ids, sizeof load->ids);

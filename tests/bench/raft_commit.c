@@ -69,7 +69,7 @@ static void proposed(struct proposal *proposal, enum error status, uint64_t inde
 
 static void propose_next(struct slot *slot)
 {
-    uint8_t command[COMMAND_SIZE] = {0};
+    uint8_t command[COMMAND_SIZE] = {};
     struct load *load = slot->load;
     uint64_t number = load->next++ % NUMBERS_MAX;
 

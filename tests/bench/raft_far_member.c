@@ -196,7 +196,7 @@ static void written(struct proposal *proposal, enum error status, uint64_t index
 
 static void write_due(struct node *leader)
 {
-    uint64_t now = clock_monotonic_ms(), command[WRITE_BYTES / sizeof(uint64_t)] = {0};
+    uint64_t now = clock_monotonic_ms(), command[WRITE_BYTES / sizeof(uint64_t)] = {};
 
     while (writes.n_proposed * 1000 < (now - writes.began_ms) * setting.writes_per_s) {
         struct write *write = memory_zero(sizeof *write);

@@ -57,7 +57,7 @@ static struct digest digest_number(uint64_t number)
 
 static struct command_id next_id(struct load *load)
 {
-    struct command_id id = {{0}};
+    struct command_id id = {};
 
     load->ids++;
     memcpy(id.bytes, &load->ids, sizeof load->ids);
@@ -131,7 +131,7 @@ static void collect(struct load *load, uint64_t n)
 {
     size_t entries = n / BATCH + 2, used = 0;
     uint64_t *times = memory_zero(entries * sizeof *times), begin = clock_monotonic_ns(), blobs = 0;
-    struct collect_result result = {0};
+    struct collect_result result = {};
 
     load->time_ms += 2ull * GRACE_DEFAULT_MS;
     do {
@@ -155,7 +155,7 @@ static void collect(struct load *load, uint64_t n)
 
 static void remove_files(struct load *load, struct blob_store *blobs)
 {
-    const struct drop start = {0};
+    const struct drop start = {};
     uint64_t begin = clock_monotonic_ns(), files = 0, size;
     struct drop drop;
     struct catalog_txn txn;

@@ -46,7 +46,7 @@ static void append_manifest(struct buffer *out, uint64_t number)
         .n_holders = 3,
         .n_tags = 1,
         .allow_missing = true};
-    struct command_id id = {{0}};
+    struct command_id id = {};
     char repository[64], tag[64], content[64];
     struct bytes tags[1];
 

@@ -23,7 +23,7 @@ static void read_request(struct bytes head, struct bytes rest, size_t step, stru
     struct reason why;
     unsigned status;
 
-    *out = (struct reading){0};
+    *out = (struct reading){};
     buffer_init(&out->body, rest.size + 1);
     out->error = http_message_open(&message, head, "/v2x", &status, &why);
     if (out->error != OK) {

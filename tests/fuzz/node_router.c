@@ -28,7 +28,7 @@ static const struct route routes[] = {
     ROUTE(HTTP_GET_, "/v2/{name}/blobs/{digest}", ACCESS_PULL, handler),
     ROUTE(HTTP_GET_, "/api/v1/things/{id}", ACCESS_ADMIN, handler),
     ROUTE(HTTP_POST_, "/api/v1/things/{id}/parts/{part}", ACCESS_ADMIN, handler),
-    {0},
+    {},
 };
 
 static struct bytes value_of(const struct route_match *match, struct bytes key)

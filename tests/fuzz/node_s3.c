@@ -12,7 +12,7 @@ static void read_answer(enum s3_operation operation, unsigned status, struct byt
 {
     struct s3_reply reply = {
         .operation = operation, .key = "k", .status = status, .body = body, .region = ""};
-    struct s3_answer answer = {0};
+    struct s3_answer answer = {};
     struct reason why = {""};
     enum s3_result result = s3_answer_read(&reply, &answer, &why);
 

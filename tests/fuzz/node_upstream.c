@@ -25,7 +25,7 @@ static void count_tag(void *data, struct bytes tag)
 /* A page has the same tags wherever it is divided. */
 static void read_tags(struct bytes text)
 {
-    struct tag_page whole = {0}, halves = {0};
+    struct tag_page whole = {}, halves = {};
     size_t n = 0, n_halves = 0;
 
     tag_page_read(&whole, text, count_tag, &n);
@@ -78,7 +78,7 @@ static void read_images(const char *text)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct bytes text = bytes_of(data, size), next = link_next(text);
-    struct challenge challenge = {0};
+    struct challenge challenge = {};
     struct content_range range;
     char line[REPLY_LINE_MAX], *copy = bytes_to_string(text);
     uint64_t wait_ms;

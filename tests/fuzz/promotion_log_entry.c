@@ -21,7 +21,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const struct bytes input = bytes_of(data, size), abc = BYTES_LITERAL("abc");
     struct signature_claim claim = {.message = abc, .signature = abc, .verification = &material};
     struct checkpoint checkpoint;
-    struct proven proven = {0};
+    struct proven proven = {};
     struct refusal refusal;
     json_t *document = NULL;
 

@@ -364,7 +364,7 @@ static void load_snapshot(bool is_forged, unsigned faults)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     bool is_forged = size > 0 && data[0] % 2 == 1;
-    unsigned faults[FILES_N] = {0};
+    unsigned faults[FILES_N] = {};
     struct file files[FILES_N];
 
     if (directory[0] == '\0') {

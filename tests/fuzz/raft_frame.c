@@ -9,7 +9,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void decode(const struct frame *frame)
 {
-    struct raft_message message = {0};
+    struct raft_message message = {};
     struct snapshot_piece piece;
     struct snapshot_offer offer;
     struct hello hello;
@@ -36,7 +36,7 @@ static void decode(const struct frame *frame)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct bytes rest = bytes_of(data, size);
-    struct frame frame = {0};
+    struct frame frame = {};
     bool complete;
 
     while (frame_split(rest, FRAME_SIZE_MAX, &frame, &complete, NULL) == OK && complete) {

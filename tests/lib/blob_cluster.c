@@ -94,7 +94,7 @@ static void late_apply(void)
 
     pthread_mutex_lock(&cluster.lock);
     command = cluster.late;
-    cluster.late = (struct buffer){0};
+    cluster.late = (struct buffer){};
     pthread_mutex_unlock(&cluster.lock);
     if (buffer_view(&command).size > 0) {
         buffer_init(&result, 1024u * 1024);
@@ -328,7 +328,7 @@ void node_stop(struct test_node *node)
 
 static void cluster_members(void)
 {
-    uint8_t token[32] = {0};
+    uint8_t token[32] = {};
     struct command_id id;
     struct buffer command;
 

@@ -59,7 +59,7 @@ void fixture_release(struct catalog_fixture *fixture)
 
 struct command_id fixture_id(struct catalog_fixture *fixture)
 {
-    struct command_id id = {{0}};
+    struct command_id id = {};
 
     fixture->ids++;
     memcpy(id.bytes, &fixture->ids, sizeof fixture->ids);

@@ -213,7 +213,7 @@ static void fuzz_removal(struct fuzz *fuzz, struct buffer *out, const struct com
         command_repository_delete(out, id, text_of("ci"), repository, &items[0].digest);
         return;
     case 1:
-        command_repository_delete(out, id, text_of("ci"), repository, &(struct digest){0});
+        command_repository_delete(out, id, text_of("ci"), repository, &(struct digest){});
         return;
     case 2:
     case 3:
@@ -299,7 +299,7 @@ void fuzz_damage(struct fuzz *fuzz, struct buffer *out)
 
 void fuzz_next(struct fuzz *fuzz, struct buffer *out)
 {
-    struct command_id id = {{0}};
+    struct command_id id = {};
     uint64_t which = fuzz_number(fuzz, 100);
 
     if (which == 0 && fuzz->last.size > 0) {

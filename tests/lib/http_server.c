@@ -28,7 +28,7 @@ static void http_server_thread(void *data)
 void http_server_start(struct http_server *server, const struct route *routes,
                        const struct http_listener_options *limits, bool open_access)
 {
-    struct http_listener_options options = limits == NULL ? (struct http_listener_options){0}
+    struct http_listener_options options = limits == NULL ? (struct http_listener_options){}
                                                           : *limits;
     struct reason why;
     char address[64];

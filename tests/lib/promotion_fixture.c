@@ -58,7 +58,7 @@ static void shop_member(struct catalog_fixture *fixture, uint64_t number)
                                    .client_address = text_of("127.0.0.2:3")};
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
-    uint8_t token[32] = {0};
+    uint8_t token[32] = {};
 
     token[0] = (uint8_t)number;
     command_join_token_put(&command, &id, text_of("admin"), bytes_of(token, sizeof token),
@@ -84,7 +84,7 @@ enum error shop_pipeline(struct catalog_fixture *fixture, const char *name, cons
 {
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
-    struct digest any = {0};
+    struct digest any = {};
 
     command_pipeline_put(&command, &id, text_of("admin"), text_of(name), text_of(document), &any);
     return fixture_apply(fixture, &command);

@@ -28,7 +28,7 @@ uint64_t prune_all(struct catalog_fixture *fixture)
 {
     const uint64_t by_ms = fixture->time_ms;
     enum prune_search result = PRUNE_LATER;
-    struct prune_place place = {0};
+    struct prune_place place = {};
     struct catalog_txn txn;
     uint64_t all = 0;
 

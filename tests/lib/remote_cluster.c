@@ -137,7 +137,7 @@ static const struct route client_routes[] = {
     ROUTE(HTTP_GET_ | HTTP_HEAD_, "/cached/{name}/blobs/{digest}", ACCESS_PULL, get_blob),
     ROUTE(HTTP_GET_, "/cached/{name}/tags", ACCESS_PULL, get_tags),
     ROUTE(HTTP_GET_, "/cached/{name}/referrers/{digest}", ACCESS_PULL, get_referrers),
-    {0},
+    {},
 };
 
 static uint64_t free_min; /* Bytes that cached content must leave free. */

@@ -585,7 +585,7 @@ struct ldap_counts scripted_ldap_counts(struct scripted_ldap *server)
 
     uv_mutex_lock(&server->lock);
     counts = server->counts;
-    server->counts = (struct ldap_counts){0};
+    server->counts = (struct ldap_counts){};
     uv_mutex_unlock(&server->lock);
     return counts;
 }

@@ -10,7 +10,7 @@ static bool is_own(void *data, const struct sockaddr *address)
            fixture->own_port;
 }
 
-const struct small_reply nothing[] = {{0}};
+const struct small_reply nothing[] = {{}};
 
 void set_remote(struct fixture *fixture, const char *more)
 {

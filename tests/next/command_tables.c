@@ -160,5 +160,5 @@ static void get_note(struct exchange *exchange)
 const struct route routes_version[] = {
     {HTTP_GET_ | HTTP_HEAD_, "/api/v1/note", ACCESS_ADMIN, get_note},
     {HTTP_POST_, "/api/v1/note", ACCESS_ADMIN, post_note},
-    {0},
+    {},
 };

@@ -64,7 +64,7 @@ static enum error print_log(struct surviving_state_options options, const char *
 
 static enum error print_catalog(const char *directory, const char *name, struct reason *why)
 {
-    struct catalog_txn txn = {0};
+    struct catalog_txn txn = {};
     struct local_record local;
     struct table_file *file;
     char hash[65];

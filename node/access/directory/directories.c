@@ -191,7 +191,7 @@ static void note_times(struct directories *directories, const struct session *se
 
 struct errand_turn directories_turn(struct directories *directories, const char *provider)
 {
-    struct errand_turn turn = {0};
+    struct errand_turn turn = {};
 
     uv_mutex_lock(&directories->lock);
     for (size_t i = 0; i < PROVIDERS_MAX; i++) {
@@ -223,7 +223,7 @@ static bool lacks_names(const struct directory_settings *settings)
     bool is_busy = false, is_found = false;
 
     for (size_t i = 0; i < settings->n_servers; i++) {
-        enum error error = resolver_find(settings->servers[i].host, 0, &(struct resolved){0}, NULL);
+        enum error error = resolver_find(settings->servers[i].host, 0, &(struct resolved){}, NULL);
 
         is_busy |= error == ERROR_BUSY;
         is_found |= error == OK;
@@ -249,7 +249,7 @@ static uint64_t wait_for_names(struct directories *directories,
 static enum error ask_servers(struct directories *directories, struct session *session,
                               struct directory_lookup *lookup)
 {
-    size_t order[DIRECTORY_SERVERS_MAX] = {0}, n = session_settings(session)->n_servers, i;
+    size_t order[DIRECTORY_SERVERS_MAX] = {}, n = session_settings(session)->n_servers, i;
     struct deadline all = {lookup->until_ms, &directories->is_over};
     enum error error = ERROR_UNAVAILABLE;
     bool is_final = false;

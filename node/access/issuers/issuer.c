@@ -58,7 +58,7 @@ bool issuer_open(const struct identity_provider *provider, struct issuer *out)
 void issuer_release(struct issuer *issuer)
 {
     json_decref(issuer->settings);
-    *issuer = (struct issuer){0};
+    *issuer = (struct issuer){};
 }
 
 /* If an issuer is only for jobs, its client_id is just the audience of their tokens. */

@@ -57,7 +57,7 @@ enum error jwt_read(struct bytes text, struct jwt *out, struct reason *why)
 {
     struct bytes parts[3];
 
-    *out = (struct jwt){0};
+    *out = (struct jwt){};
     buffer_init(&out->signature, SIGNATURE_MAX);
     if (text.size > JWT_MAX) {
         return fail(why, ERROR_INVALID, "the token is longer than %zu bytes", JWT_MAX);
@@ -84,7 +84,7 @@ void jwt_release(struct jwt *jwt)
     json_decref(jwt->header);
     json_decref(jwt->claims);
     buffer_release(&jwt->signature);
-    *jwt = (struct jwt){0};
+    *jwt = (struct jwt){};
 }
 
 /* --- the purpose ------------------------------------------------------------------------------ */

@@ -235,5 +235,5 @@ const struct route routes_directories[] = {
     API_ROUTE(HTTP_DELETE_, "/api/v1/directories/{directory}", ACCESS_ADMIN,
               .change = directory_delete, .reads_first = true, .waits_for_all = true),
     ROUTE(HTTP_POST_, "/api/v1/directories/{directory}/test", ACCESS_ADMIN, directory_trial_start),
-    {0},
+    {},
 };

@@ -141,5 +141,5 @@ static void get_explain(struct exchange *exchange)
 
 const struct route routes_explain[] = {
     ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/access/explain", ACCESS_LOGIN, get_explain),
-    {0},
+    {},
 };

@@ -123,10 +123,10 @@ static void get_failures(struct exchange *exchange)
 
 const struct route routes_failures[] = {
     ROUTE(HTTP_GET_, "/api/v1/access/failures", ACCESS_ADMIN, get_failures),
-    {0},
+    {},
 };
 
 const struct route routes_failures_of_peers[] = {
     ROUTE(HTTP_GET_, "/internal/v1/failures", ACCESS_PEER, get_for_peer),
-    {0},
+    {},
 };

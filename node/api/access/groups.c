@@ -319,5 +319,5 @@ const struct route routes_groups[] = {
               .waits_for_all = true, .view = group_view),
     API_ROUTE(HTTP_DELETE_, "/api/v1/groups/{group}", ACCESS_ADMIN, .change = group_delete,
               .reads_first = true, .waits_for_all = true),
-    {0},
+    {},
 };

@@ -389,5 +389,5 @@ const struct route routes_issuers[] = {
               .change = issuer_put, .waits_for_all = true, .then = fetch_and_answer),
     API_ROUTE(HTTP_DELETE_, "/api/v1/issuers/{issuer}", ACCESS_ADMIN, .change = issuer_delete,
               .waits_for_all = true),
-    {0},
+    {},
 };

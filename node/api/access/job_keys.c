@@ -141,5 +141,5 @@ static void post_exchange(struct exchange *exchange)
 
 const struct route routes_job_keys[] = {
     ROUTE(HTTP_POST_, "/api/v1/access/exchange", ACCESS_PUBLIC, post_exchange),
-    {0},
+    {},
 };

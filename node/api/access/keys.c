@@ -260,5 +260,5 @@ const struct route routes_keys[] = {
     ROUTE_WITH(HTTP_POST_, "/api/v1/access/keys", ACCESS_LOGIN, api_run, &key_creation),
     API_ROUTE(HTTP_DELETE_, "/api/v1/access/keys/{key}", ACCESS_LOGIN, .change = key_delete,
               .reads_first = true, .waits_for_all = true),
-    {0},
+    {},
 };

@@ -93,5 +93,5 @@ const struct route routes_links[] = {
               .body = API_BODY_JSON, .change = link_put, .waits_for_all = true),
     API_ROUTE(HTTP_DELETE_, "/api/v1/users/{user}/sources/{source}", ACCESS_ADMIN,
               .change = link_delete, .waits_for_all = true),
-    {0},
+    {},
 };

@@ -229,5 +229,5 @@ const struct route routes_robots[] = {
     API_ROUTE(HTTP_POST_, "/api/v1/robots/{robot}/keys", ACCESS_ADMIN, .check = subject_check_name,
               .body = API_BODY_OPTIONAL, .state_size = sizeof(struct new_key), .patterns = "robots",
               .change = robot_rotate, .waits_for_all = true, .view = new_key_view, .status = 201),
-    {0},
+    {},
 };

@@ -145,5 +145,5 @@ const struct route routes_session[] = {
               .is_local = true),
     ROUTE(HTTP_POST_, "/api/v1/session", ACCESS_PUBLIC, post_session),
     ROUTE(HTTP_DELETE_, "/api/v1/session", ACCESS_PUBLIC, delete_session),
-    {0},
+    {},
 };

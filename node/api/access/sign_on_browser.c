@@ -466,5 +466,5 @@ const struct route routes_sign_on[] = {
     ROUTE(HTTP_GET_, "/api/v1/access/start", ACCESS_PUBLIC, get_start),
     ROUTE(HTTP_GET_, "/api/v1/access/callback", ACCESS_PUBLIC, get_callback),
     ROUTE(HTTP_POST_, "/api/v1/access/code", ACCESS_PUBLIC, post_code),
-    {0},
+    {},
 };

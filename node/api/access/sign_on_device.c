@@ -227,5 +227,5 @@ static void post_device(struct exchange *exchange)
 
 const struct route routes_sign_on_device[] = {
     ROUTE(HTTP_POST_, "/api/v1/access/device", ACCESS_PUBLIC, post_device),
-    {0},
+    {},
 };

@@ -482,5 +482,5 @@ const struct route routes_sign_on_trial[] = {
     API_ROUTE(HTTP_POST_, "/api/v1/issuers/{issuer}/test", ACCESS_ADMIN, .body = API_BODY_JSON,
               .view = look_at_issuer, .then = start, .state_size = sizeof(struct trial),
               .state_release = trial_release),
-    {0},
+    {},
 };

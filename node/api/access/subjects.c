@@ -328,5 +328,5 @@ const struct route routes_subjects[] = {
     API_ROUTE(HTTP_POST_, "/api/v1/access/subjects/{subject}", ACCESS_ADMIN, .body = API_BODY_JSON,
               .patterns = "subjects", .change = subject_post, .retries = true,
               .waits_for_all = true, .view = subject_view),
-    {0},
+    {},
 };

@@ -414,5 +414,5 @@ static void token_post(struct exchange *exchange)
 const struct route routes_token[] = {
     ROUTE(HTTP_GET_, "/token", ACCESS_PUBLIC, token_get),
     ROUTE(HTTP_POST_, "/token", ACCESS_PUBLIC, token_post),
-    {0},
+    {},
 };

@@ -326,5 +326,5 @@ const struct route routes_trust[] = {
               .reads_first = true, .waits_for_all = true),
     API_ROUTE(HTTP_DELETE_, "/api/v1/trust/{rule}", ACCESS_ADMIN, .change = trust_delete,
               .waits_for_all = true),
-    {0},
+    {},
 };

@@ -447,5 +447,5 @@ const struct route routes_users[] = {
               .check = subject_check_name, .body = API_BODY_JSON, .patterns = "users",
               .change = user_import, .status = 201, .conflict_status = 412,
               .as_conflict = ERROR_EXISTS),
-    {0},
+    {},
 };

@@ -315,5 +315,5 @@ const struct route routes_backups[] = {
     API_ROUTE(HTTP_DELETE_, "/api/v1/backups/{backup}", ACCESS_ADMIN, .change = backup_delete),
     ROUTE(HTTP_GET_, "/api/v1/backups/{backup}/state", ACCESS_ADMIN, get_state),
     ROUTE(HTTP_GET_, "/api/v1/backups/{backup}/blobs/{digest}", ACCESS_ADMIN, get_blob),
-    {0},
+    {},
 };

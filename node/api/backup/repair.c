@@ -29,7 +29,7 @@
 static enum error lost_blobs_get(struct api_call *call)
 {
     struct bytes last = api_query(call, "last");
-    struct digest after = {0}, digest;
+    struct digest after = {}, digest;
     json_t *blobs, *next = json_null();
     struct blob_record blob;
     uint64_t n, searched = 0;
@@ -130,5 +130,5 @@ const struct route routes_repair[] = {
               .change = lost_blob_delete),
     ROUTE(HTTP_POST_, "/api/v1/lost/search/{node}", ACCESS_ADMIN, file_search_handler),
     ROUTE(HTTP_POST_, "/api/v1/blobs/{digest}/repair", ACCESS_ADMIN, post_repair),
-    {0},
+    {},
 };

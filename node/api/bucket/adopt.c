@@ -211,5 +211,5 @@ static void post_adopt(struct exchange *exchange)
 
 const struct route routes_bucket_adopt[] = {
     ROUTE(HTTP_POST_, "/api/v1/bucket/adopt", ACCESS_ADMIN, post_adopt),
-    {0},
+    {},
 };

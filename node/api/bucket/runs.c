@@ -110,7 +110,7 @@ static enum error verify_post(struct api_call *call)
 {
     static const char *const allowed[] = {"content", "report_only", "bucket", NULL};
     const json_t *copy = json_object_get(call->body, "bucket");
-    struct verify_order order = {0};
+    struct verify_order order = {};
     struct survey_options *options = &order.options;
     struct bucket_settings settings;
     enum error error = api_check_members(call, PLACE, allowed);
@@ -163,5 +163,5 @@ const struct route routes_bucket_runs[] = {
     START_ROUTE("/verify", verify_post),
     START_ROUTE("/prune", prune_post),
     START_ROUTE("/take-over", take_over_post),
-    {0},
+    {},
 };

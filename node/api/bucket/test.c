@@ -180,5 +180,5 @@ static const struct api_operation test = {.body = API_BODY_OPTIONAL,
 
 const struct route routes_bucket_test[] = {
     ROUTE_ROW(HTTP_POST_, "/api/v1/bucket/test", ACCESS_ADMIN, test_at_node, &test, false),
-    {0},
+    {},
 };

@@ -136,5 +136,5 @@ const struct route routes_ca[] = {
               .reads_first = true, .waits_for_all = true, .status = 201),
     API_ROUTE(HTTP_DELETE_, "/api/v1/cluster/ca/former", ACCESS_ADMIN, .change = former_delete,
               .waits_for_all = true),
-    {0},
+    {},
 };

@@ -35,5 +35,5 @@ static void get_challenge(struct exchange *exchange)
 
 const struct route routes_challenge[] = {
     {HTTP_GET_ | HTTP_HEAD_, "/.well-known/acme-challenge/{token}", ACCESS_PUBLIC, get_challenge},
-    {0},
+    {},
 };

@@ -36,7 +36,7 @@ static bool view_take(struct worker *worker, struct bucket_view *view)
     struct catalog_txn txn;
     bool exists;
 
-    *view = (struct bucket_view){0};
+    *view = (struct bucket_view){};
     catalog_read(worker->catalog, &txn);
     exists = worker->bucket != NULL && catalog_bucket(&txn, &record);
     if (exists) {

@@ -342,7 +342,7 @@ static void count_votes(const struct node_facts *nodes, size_t n, struct votes *
 static void judge_disks(struct judge *judge)
 {
     struct node_facts standby[CONSENSUS_MEMBERS_MAX];
-    struct votes votes = {0};
+    struct votes votes = {};
 
     count_votes(judge->nodes, judge->n, &votes);
     count_votes(standby, cluster_health_gather(judge->view, true, standby), &votes);

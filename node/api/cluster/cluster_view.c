@@ -266,7 +266,7 @@ static void count_copies(struct catalog_txn *txn, uint64_t now_ms, struct cluste
 
 static void measure_capacity(struct cluster_view *view)
 {
-    uint64_t disks[MEMBERS_MAX] = {0};
+    uint64_t disks[MEMBERS_MAX] = {};
 
     for (size_t i = 0; i < view->placement.n; i++) {
         const struct member_status *told = view_status(view, view->placement.ids[i]);

@@ -116,5 +116,5 @@ static void get_successor(struct exchange *exchange)
 const struct route routes_discovery[] = {
     {HTTP_GET_, SUCCESSOR_PATH, ACCESS_JOIN, get_successor},
     {HTTP_GET_, DISCOVERY_PATH, ACCESS_JOIN, get_discovery},
-    {0},
+    {},
 };

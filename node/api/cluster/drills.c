@@ -177,5 +177,5 @@ const struct route routes_drill[] = {
     API_ROUTE(HTTP_POST_, "/api/v1/drills", ACCESS_ADMIN, .body = API_BODY_JSON,
               .state_size = PROMOTION_ID_SIZE + 1, .change = drill_post, .view = recorded_view,
               .status = 201),
-    {0},
+    {},
 };

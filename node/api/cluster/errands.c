@@ -181,5 +181,5 @@ const struct route routes_errands_of_peers[] = {
     ROUTE(HTTP_POST_, POST_ERRAND_PATH, ACCESS_PEER, post_webhook),
     ROUTE(HTTP_POST_, ISSUER_ERRAND_PATH, ACCESS_PEER, post_issuer),
     ROUTE(HTTP_POST_, DIRECTORY_ERRAND_PATH, ACCESS_PEER, post_directory),
-    {0},
+    {},
 };

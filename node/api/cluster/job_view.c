@@ -148,10 +148,10 @@ static void get_jobs(struct exchange *exchange)
 /* Errors may name files and repositories, so everybody else only learns which node has one. */
 const struct route routes_jobs[] = {
     ROUTE(HTTP_GET_, "/api/v1/cluster/jobs", ACCESS_ADMIN, get_jobs),
-    {0},
+    {},
 };
 
 const struct route routes_jobs_of_peers[] = {
     ROUTE(HTTP_GET_, "/internal/v1/jobs", ACCESS_PEER, get_for_peer),
-    {0},
+    {},
 };

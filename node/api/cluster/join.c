@@ -557,5 +557,5 @@ const struct route routes_join[] = {
     {HTTP_POST_, "/internal/v1/join", ACCESS_JOIN, post_join},
     {HTTP_POST_, "/internal/v1/join/witness", ACCESS_JOIN, post_witness},
     {HTTP_POST_, "/internal/v1/join/labels", ACCESS_JOIN, post_join},
-    {0},
+    {},
 };

@@ -142,5 +142,5 @@ const struct route routes_join_tokens[] = {
     API_ROUTE(HTTP_POST_, "/api/v1/join-tokens", ACCESS_ADMIN, .body = API_BODY_OPTIONAL,
               .state_size = sizeof(struct invitation), .change = invitation_post,
               .view = invitation_view, .status = 201),
-    {0},
+    {},
 };

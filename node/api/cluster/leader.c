@@ -253,5 +253,5 @@ static void post_leader(struct exchange *exchange)
 
 const struct route routes_leader[] = {
     ROUTE_WITH_DRY_RUN(HTTP_POST_, "/api/v1/cluster/leader", ACCESS_ADMIN, post_leader),
-    {0},
+    {},
 };

@@ -210,5 +210,5 @@ const struct route routes_lost_changes[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/lost-changes", ACCESS_ADMIN, .view = reports_list),
     API_ROUTE(HTTP_DELETE_, "/api/v1/unfenced/{node}", ACCESS_ADMIN, .reads_first = true,
               .change = node_forget),
-    {0},
+    {},
 };

@@ -73,7 +73,7 @@ static void warn_of_voters(const struct layout *layout, json_t *warnings)
 
 static void warn_of_zones(const struct layout *layout, json_t *warnings)
 {
-    size_t votes[MEMBERS_MAX] = {0}; /* By the first member of each zone. */
+    size_t votes[MEMBERS_MAX] = {}; /* By the first member of each zone. */
 
     for (size_t i = 0; i < layout->all.n; i++) {
         votes[layout->placement.zones[i]] += !layout->all.members[i].labels.is_nonvoting;
@@ -206,5 +206,5 @@ const struct route routes_member_update[] = {
     API_ROUTE(HTTP_PATCH_, "/api/v1/cluster/members/{member}", ACCESS_ADMIN, .body = API_BODY_JSON,
               .change = member_patch, .reads_first = true, .waits_for_all = true,
               .as_conflict = ERROR_BUSY),
-    {0},
+    {},
 };

@@ -365,5 +365,5 @@ const struct route routes_members[] = {
     API_ROUTE(HTTP_DELETE_, "/api/v1/cluster/members/{member}", ACCESS_ADMIN,
               .state_size = sizeof(struct removal), .change = member_delete, .reads_first = true,
               .view = removal_view, .status = 202, .as_conflict = ERROR_BUSY),
-    {0},
+    {},
 };

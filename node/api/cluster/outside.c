@@ -391,10 +391,10 @@ static void get_services(struct exchange *exchange)
 
 const struct route routes_outside[] = {
     ROUTE(HTTP_GET_, "/api/v1/cluster/services", ACCESS_ADMIN, get_services),
-    {0},
+    {},
 };
 
 const struct route routes_outside_of_peers[] = {
     ROUTE(HTTP_GET_, PEER_PATH, ACCESS_PEER, get_for_peer),
-    {0},
+    {},
 };

@@ -58,7 +58,7 @@ static void get_reach(struct exchange *exchange)
 
 const struct route routes_reach_of_peers[] = {
     ROUTE(HTTP_GET_, REACH_PATH "{member}", ACCESS_PEER, get_reach),
-    {0},
+    {},
 };
 
 /* --- asking ----------------------------------------------------------------------------------- */

@@ -266,5 +266,5 @@ const struct route routes_sites[] = {
     API_ROUTE(HTTP_POST_, "/api/v1/sites/{site}/switch-over", ACCESS_ADMIN,
               .body = API_BODY_OPTIONAL, .change = site_switch_over, .reads_first = true,
               .view = site_show, .status = 202, .as_conflict = ERROR_BUSY),
-    {0},
+    {},
 };

@@ -275,5 +275,5 @@ static void post_take_over(struct exchange *exchange)
 
 const struct route routes_take_over[] = {
     ROUTE_WITH_DRY_RUN(HTTP_POST_, "/api/v1/sites/{site}/take-over", ACCESS_ADMIN, post_take_over),
-    {0},
+    {},
 };

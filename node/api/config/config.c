@@ -483,5 +483,5 @@ const struct route routes_config[] = {
               .view = config_show_plan),
     API_ROUTE(HTTP_GET_, "/api/v1/unmatched-patterns", ACCESS_ADMIN, .view = unmatched_list,
               .is_long = true),
-    {0},
+    {},
 };

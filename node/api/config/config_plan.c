@@ -53,7 +53,7 @@ void config_plan_release(struct config_plan *plan)
     free(plan->steps);
     json_decref(plan->patterns);
     json_decref(plan->refused);
-    *plan = (struct config_plan){0};
+    *plan = (struct config_plan){};
 }
 
 void config_plan_step_name(const struct config_step *step, struct reason *out)
@@ -104,7 +104,7 @@ static json_t *without_secret(const struct setting_kind *kind, json_t *object)
 static bool is_same(struct planning *planning, struct bytes name, json_t *before, json_t *after)
 {
     json_t *plain = without_secret(planning->kind, after);
-    struct buffer a = {0}, b = {0};
+    struct buffer a = {}, b = {};
     struct reason *why = planning->why, unused;
     bool same = json_equal(before, plain);
 
@@ -134,7 +134,7 @@ static enum error add_step(struct planning *planning, enum config_action action,
                            json_t *before, json_t *after)
 {
     struct config_plan *plan = planning->plan;
-    struct config_step step = {planning->kind, action, name, before, after, {0}, false};
+    struct config_step step = {planning->kind, action, name, before, after, {}, false};
     const struct pattern_scope scope = {planning->txn, planning->all};
     enum error error = setting_patterns_check(&scope, planning->kind->name, after, before,
                                               plan->patterns, planning->why);
@@ -343,7 +343,7 @@ enum error config_plan_make(struct catalog_txn *txn, const json_t *wanted, bool 
     enum error error = check_kinds(wanted, why);
     json_t *all;
 
-    *out = (struct config_plan){0};
+    *out = (struct config_plan){};
     if (error != OK) {
         return error;
     }

@@ -70,5 +70,5 @@ const struct route routes_read_only[] = {
     API_ROUTE(HTTP_PUT_, "/api/v1/read-only", ACCESS_ADMIN, .body = API_BODY_OPTIONAL,
               .patterns = "read-only", .change = read_only_put),
     API_ROUTE(HTTP_DELETE_, "/api/v1/read-only", ACCESS_ADMIN, .change = read_only_delete),
-    {0},
+    {},
 };

@@ -279,5 +279,5 @@ const struct route routes_copies[] = {
     API_ROUTE(HTTP_PUT_, "/api/v1/settings", ACCESS_ADMIN, .body = API_BODY_JSON,
               .patterns = "copies", .stored = copies_export, .change = copies_put),
     API_ROUTE(HTTP_DELETE_, "/api/v1/settings", ACCESS_ADMIN, .change = copies_delete),
-    {0},
+    {},
 };

@@ -192,10 +192,10 @@ const struct route routes_gc_release[] = {
     API_ROUTE(HTTP_POST_, "/api/v1/gc/release", ACCESS_ADMIN, .change = release_post,
               .reads_first = true, .waits_for_all = true, .state_size = sizeof(struct release),
               .state_release = release_free),
-    {0},
+    {},
 };
 
 const struct route routes_gc_release_of_peers[] = {
     ROUTE(HTTP_GET_, AWAITED_PATH, ACCESS_PEER, get_for_peer),
-    {0},
+    {},
 };

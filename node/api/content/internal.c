@@ -369,7 +369,7 @@ static void wait_applied(struct exchange *exchange, struct bytes text, const str
 
 static void get_applied(struct exchange *exchange)
 {
-    wait_applied(exchange, exchange_parameter(exchange, "index"), &(struct digest){0});
+    wait_applied(exchange, exchange_parameter(exchange, "index"), &(struct digest){});
 }
 
 /* Fetch content that was just pushed (node/content/fetch_call.h). */
@@ -406,7 +406,7 @@ static void post_guess_vote(struct exchange *exchange)
 {
     struct logins *logins = access_logins(exchange_worker(exchange)->access);
     uint64_t retry_ms = 0;
-    struct guess_tally tally = {0};
+    struct guess_tally tally = {};
     char text[2 * sizeof tally + 1];
     struct bytes id;
     unsigned status;
@@ -439,5 +439,5 @@ const struct route routes_internal[] = {
     ROUTE(HTTP_PUT_, "/internal/v1/uploads/{id}", ACCESS_PEER, put_upload),
     ROUTE(HTTP_POST_, "/internal/v1/uploads/{id}/commit", ACCESS_PEER, post_commit),
     ROUTE(HTTP_DELETE_, "/internal/v1/uploads/{id}", ACCESS_PEER, delete_upload),
-    {0},
+    {},
 };

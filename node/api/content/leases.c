@@ -203,7 +203,7 @@ static bool find_digest(struct catalog_txn *txn, struct bytes repository, struct
 {
     struct naming naming = {.digest = digest, .left = NAMING_MAX};
     struct manifest_record manifest;
-    struct digest each, newest = {0};
+    struct digest each, newest = {};
     uint64_t since_ms = 0;
 
     if (catalog_manifest(txn, repository, digest, &manifest) == OK) {
@@ -389,5 +389,5 @@ const struct route routes_leases[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/lease-holders", ACCESS_ADMIN, .view = lease_holders_list),
     API_ROUTE(HTTP_DELETE_, "/api/v1/lease-holders", ACCESS_ADMIN, .reads_first = true,
               .change = lease_holder_forget),
-    {0},
+    {},
 };

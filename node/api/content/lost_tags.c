@@ -180,7 +180,7 @@ static json_t *tag_json(const struct tag_search *search, struct bytes tag,
                         const struct digest *digest)
 {
     struct tag_interval interval;
-    struct digest whole = {0};
+    struct digest whole = {};
     bool is_promoted = catalog_tag_interval(search->txn, search->repository, tag, &interval) ==
                            OK &&
                        interval.from_promotion.size > 0;
@@ -222,5 +222,5 @@ const struct route routes_lost_tags[] = {
     ROUTE(HTTP_POST_, "/api/v1/lost/claim/{node}", ACCESS_ADMIN, claim_handler),
     API_ROUTE(HTTP_GET_, "/api/v1/lost/tags", ACCESS_ADMIN, .view = tags_get, .is_long = true,
               .walks_all = true),
-    {0},
+    {},
 };

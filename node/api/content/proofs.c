@@ -231,5 +231,5 @@ const struct route routes_proofs[] = {
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/proofs", ACCESS_LOGIN, .view = proofs_list,
               .is_long = true),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/proofs/{id}", ACCESS_LOGIN, .view = proof_get),
-    {0},
+    {},
 };

@@ -163,7 +163,7 @@ enum error quota_put(struct api_call *call)
     if (error == OK) {
         find_warning(call->txn, glob, &quota, &warning);
         error = json_body_check_force(call, PLACE, &warning,
-                                      catalog_quota(call->txn, glob, &(struct quota){0}) == OK
+                                      catalog_quota(call->txn, glob, &(struct quota){}) == OK
                                           ? "quota update"
                                           : "quota create");
     }
@@ -193,5 +193,5 @@ const struct route routes_quotas[] = {
     API_ROUTE(HTTP_PUT_, "/api/v1/quotas", ACCESS_ADMIN, .body = API_BODY_JSON,
               .patterns = "quotas", .stored = quotas_export, .change = quota_put),
     API_ROUTE(HTTP_DELETE_, "/api/v1/quotas", ACCESS_ADMIN, .change = quota_delete),
-    {0},
+    {},
 };

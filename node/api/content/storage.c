@@ -303,7 +303,7 @@ static json_t *unreadable_objects_json(struct catalog_txn *txn)
     if (!catalog_bucket(txn, &bucket)) {
         return list;
     }
-    OBJECT_UNREADABLE_FOR_EACH(object, txn, &(struct digest){0})
+    OBJECT_UNREADABLE_FOR_EACH(object, txn, &(struct digest){})
     {
         json_array_append_new(list, unreadable_json(txn, &bucket, &object));
         if (json_array_size(list) == UNREADABLE_MAX) {
@@ -335,5 +335,5 @@ const struct route routes_storage[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/blobs/{digest}", ACCESS_ADMIN, .view = blob_get),
     API_ROUTE(HTTP_GET_, "/api/v1/lost", ACCESS_ADMIN, .view = lost_get, .is_local = true,
               .is_long = true),
-    {0},
+    {},
 };

@@ -183,7 +183,7 @@ static void delete_upload(struct exchange *exchange)
 const struct route routes_uploads[] = {
     ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/uploads", ACCESS_LOGIN, get_uploads),
     ROUTE(HTTP_DELETE_, "/api/v1/uploads/{id}", ACCESS_LOGIN, delete_upload),
-    {0},
+    {},
 };
 
 /* --- between members -------------------------------------------------------------------------- */
@@ -235,5 +235,5 @@ const struct route routes_uploads_of_peers[] = {
     ROUTE(HTTP_GET_, "/internal/v1/open-uploads/{id}", ACCESS_PEER, get_presence),
     ROUTE(HTTP_POST_, "/internal/v1/open-uploads/{id}", ACCESS_PEER, post_claim),
     ROUTE(HTTP_DELETE_, "/internal/v1/open-uploads/{id}", ACCESS_PEER, delete_for_peer),
-    {0},
+    {},
 };

@@ -351,5 +351,5 @@ static void event_log_get(struct exchange *exchange)
 
 const struct route routes_event_log[] = {
     ROUTE(HTTP_GET_, "/api/v1/event-log", ACCESS_LOGIN, event_log_get),
-    {0},
+    {},
 };

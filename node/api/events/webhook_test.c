@@ -116,5 +116,5 @@ static void test_start(struct api_call *call)
 const struct route routes_webhook_test[] = {
     API_ROUTE(HTTP_POST_, "/api/v1/webhooks/{webhook}/test", ACCESS_ADMIN,
               .state_size = sizeof(struct test), .view = test_check, .then = test_start),
-    {0},
+    {},
 };

@@ -356,5 +356,5 @@ const struct route routes_webhooks[] = {
     API_ROUTE(HTTP_DELETE_, "/api/v1/webhooks/{webhook}", ACCESS_ADMIN, .change = webhook_delete),
     API_ROUTE(HTTP_POST_, "/api/v1/webhooks/{webhook}/resend", ACCESS_ADMIN, .body = API_BODY_JSON,
               .reads_first = true, .change = webhook_resend, .view = webhook_show),
-    {0},
+    {},
 };

@@ -207,5 +207,5 @@ static enum error export_post(struct api_call *call)
 const struct route routes_exports[] = {
     API_ROUTE(HTTP_POST_, "/api/v1/exports", ACCESS_LOGIN, .body = API_BODY_JSON,
               .change = export_post, .reads_first = true, .conflict_status = 412),
-    {0},
+    {},
 };

@@ -198,5 +198,5 @@ const struct route routes_signing_keys[] = {
               .change = signing_key_put),
     API_ROUTE(HTTP_DELETE_, "/api/v1/signing-keys/{cluster}", ACCESS_ADMIN,
               .change = signing_key_delete),
-    {0},
+    {},
 };

@@ -83,5 +83,5 @@ static enum error transfer_post(struct api_call *call)
 const struct route routes_transfers[] = {
     API_ROUTE(HTTP_POST_, "/api/v1/transfers", ACCESS_LOGIN, .body = API_BODY_JSON,
               .change = transfer_post, .reads_first = true),
-    {0},
+    {},
 };

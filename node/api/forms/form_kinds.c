@@ -37,7 +37,7 @@ static const struct form_field directory[] = {
      HARMLESS},
     {"tls", FORM_BOOL, "Set to false to use ldap:// without StartTLS"},
     CA,
-    {0},
+    {},
 };
 
 static const struct form_field issuer[] = {
@@ -64,7 +64,7 @@ static const struct form_field issuer[] = {
     {"jwks", FORM_ANY, "Fixed keys to use instead of the keys that the issuer publishes"},
     {"certificate_ca", FORM_TEXT, "The CA of client certificates, in PEM format", HARMLESS},
     {"certificate_ca_file", FORM_TEXT, "A file with the CA certificate, relative to this file"},
-    {0},
+    {},
 };
 
 static const struct form_field account[] = {
@@ -73,12 +73,12 @@ static const struct form_field account[] = {
      EXPLICIT},
     GRANTS,
     DENY,
-    {0},
+    {},
 };
 
 static const struct form_field user_link[] = {
     {"name", FORM_TEXT, "A directory or issuer and a user name: corp:ann", .api = "link"},
-    {0},
+    {},
 };
 
 static const struct form_field trust[] = {
@@ -90,7 +90,7 @@ static const struct form_field trust[] = {
     {"expires", FORM_DURATION, "How long a job's key is valid", .usual = "\"60m\""},
     {"person", FORM_TEXT, "The user who is responsible for this account"},
     {"person_claim", FORM_TEXT, "The claim that identifies who started a job"},
-    {0},
+    {},
 };
 
 static const struct form_field group[] = {
@@ -100,14 +100,14 @@ static const struct form_field group[] = {
      EXPLICIT},
     GRANTS,
     DENY,
-    {0},
+    {},
 };
 
 static const struct form_field everybody[] = {
     {"name", FORM_TEXT, "Always anonymous", .words = "anonymous"},
     GRANTS,
     DENY,
-    {0},
+    {},
 };
 
 /* --- other registries ------------------------------------------------------------------------- */
@@ -116,7 +116,7 @@ static const struct form_field remote_keep[] = {
     {"unused", FORM_DURATION, "Evict images that nobody pulled for this long", HARMLESS},
     {"bytes", FORM_SIZE, "Above this size, evict the least recently pulled images", HARMLESS},
     {"gone", FORM_DURATION, "How long a tag is kept after the upstream deletes it", HARMLESS},
-    {0},
+    {},
 };
 
 static const struct form_field remote[] = {
@@ -141,7 +141,7 @@ static const struct form_field remote[] = {
     {"keep", FORM_OBJECT, "Limits of the cache", remote_keep, .usual = "{}", HARMLESS},
     {"remote", FORM_SHOWN},
     {"state", FORM_SHOWN},
-    {0},
+    {},
 };
 
 static const struct form_field virtual[] = {
@@ -150,7 +150,7 @@ static const struct form_field virtual[] = {
     {"claims", FORM_ANY, "The name patterns that each member owns", EXPLICIT},
     {"push", FORM_TEXT, "The member that receives pushes", HARMLESS},
     {"changed", FORM_SHOWN},
-    {0},
+    {},
 };
 
 static const struct form_field mirror_tags[] = {
@@ -158,7 +158,7 @@ static const struct form_field mirror_tags[] = {
     {"deny", FORM_TEXTS, "Patterns of the tags to skip", NO_ITEMS, EXPLICIT},
     {"from", FORM_ANY, "The oldest version to fetch"},
     {"newest", FORM_NUMBER, "Fetch only this many versions"},
-    {0},
+    {},
 };
 
 static const struct form_field mirror[] = {
@@ -175,13 +175,13 @@ static const struct form_field mirror[] = {
     {"budget", FORM_NUMBER, "A limit on its pulls from the upstream", HARMLESS},
     {"mirror", FORM_SHOWN},
     {"state", FORM_SHOWN},
-    {0},
+    {},
 };
 
 static const struct form_field signing_key[] = {
     NAME,
     {"key", FORM_TEXT, "The other cluster's public key, 64 hex digits"},
-    {0},
+    {},
 };
 
 /* --- storage ---------------------------------------------------------------------------------- */
@@ -209,7 +209,7 @@ static const struct form_field bucket[] = {
     {"delete_adopted", FORM_BOOL,
      "Let garbage collection delete adopted layers; this cannot be undone", .usual = "false"},
     {"state", FORM_SHOWN},
-    {0},
+    {},
 };
 
 static const struct form_field replication[] = {
@@ -218,14 +218,14 @@ static const struct form_field replication[] = {
     {"write_quorum", FORM_NUMBER, "How many copies a push waits for", .usual = "2", HARMLESS},
     {"store", FORM_TEXT, "Where content is kept", .usual = "\"disk\"", .words = "disk both bucket",
      HARMLESS},
-    {0},
+    {},
 };
 
 static const struct form_field quota[] = {
     PATTERN,
     {"max_bytes", FORM_SIZE, "The maximum total size of the repositories: 500GiB"},
     {"max_tags", FORM_NUMBER, "The maximum total number of tags"},
-    {0},
+    {},
 };
 
 static const struct form_field site[] = {
@@ -234,13 +234,13 @@ static const struct form_field site[] = {
      HARMLESS},
     {"stale_for", FORM_DURATION, "How long it serves pulls as a standby site that is cut off",
      HARMLESS},
-    {0},
+    {},
 };
 
 static const struct form_field cache[] = {
     PATTERN,
     {"max_bytes", FORM_SIZE, "The size above which images are evicted: 20GiB"},
-    {0},
+    {},
 };
 
 static const struct form_field gc[] = {
@@ -252,7 +252,7 @@ static const struct form_field gc[] = {
     {"audit", FORM_DURATION, "How long the audit trail is kept", FOREVER},
     {"tag_history", FORM_DURATION, "How long tag history is kept", FOREVER},
     {"promotions", FORM_DURATION, "How long finished promotions are kept", FOREVER},
-    {0},
+    {},
 };
 
 static const struct form_field retention_keep[] = {
@@ -262,7 +262,7 @@ static const struct form_field retention_keep[] = {
     {"versions", FORM_NUMBER, "Keep the highest versions"},
     {"within", FORM_DURATION, "Keep tags that were pushed within this time"},
     {"pulled", FORM_DURATION, "Keep tags that were pulled within this time"},
-    {0},
+    {},
 };
 
 static const struct form_field retention[] = {
@@ -277,7 +277,7 @@ static const struct form_field retention[] = {
     {"by", FORM_SHOWN},
     {"removes", FORM_SHOWN},
     {"unranked", FORM_SHOWN},
-    {0},
+    {},
 };
 
 static const struct form_field scanner[] = {
@@ -291,7 +291,7 @@ static const struct form_field scanner[] = {
      .usual = "\"3d\"", HARMLESS},
     {"repositories", FORM_TEXTS, "Scan only these repositories: prod/**", .usual = "[\"**\"]"},
     {"key", FORM_TEXT, "The public Ed25519 key of its workers, as PEM", HARMLESS},
-    {0},
+    {},
 };
 
 static const struct form_field exception[] = {
@@ -304,7 +304,7 @@ static const struct form_field exception[] = {
     {"author", FORM_SHOWN},
     {"changed", FORM_SHOWN},
     {"state", FORM_SHOWN},
-    {0},
+    {},
 };
 
 /* --- events ----------------------------------------------------------------------------------- */
@@ -328,7 +328,7 @@ static const struct form_field webhook[] = {
     {"paused", FORM_BOOL, "Pause delivery and queue events; if omitted, the current state is kept",
      .usual = "false"},
     {"state", FORM_SHOWN},
-    {0},
+    {},
 };
 
 /* --- all kinds -------------------------------------------------------------------------------- */
@@ -367,7 +367,7 @@ const struct form_kind form_kinds[] = {
     {"exception", "exceptions", "A vulnerability that is accepted for a limited time", exception},
     {"signing-key", "signing-keys", "Another cluster whose exports are trusted", signing_key},
     {"webhook", "webhooks", "A receiver that events are sent to", webhook},
-    {0},
+    {},
 };
 
 const struct form_kind *form_kind_find(const char *word)

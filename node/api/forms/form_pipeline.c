@@ -53,40 +53,40 @@ static json_t *read_groups(json_t *value)
 
 /* --- gates ------------------------------------------------------------------------------------ */
 
-static const struct form_field people[] = {PEOPLE, {0}};
+static const struct form_field people[] = {PEOPLE, {}};
 
 static const struct form_field context[] = {
     {"name", FORM_TEXT, "The check"},
     {"reporter", FORM_TEXT, "The account that reports it"},
     {"reporters", FORM_TEXTS, "The accounts that may report it"},
     {"max_age", FORM_DURATION, "How long a report is valid", .api = "maxAge"},
-    {0},
+    {},
 };
 
 static const struct form_field question[] = {
     {"id", FORM_TEXT, "Its name"},
     {"text", FORM_TEXT, "The question"},
     {"answer", FORM_TEXT, "A pattern; # stands for digits"},
-    {0},
+    {},
 };
 
 static const struct form_field platforms[] = {
     {"require", FORM_TEXTS, "Platforms: linux/amd64"},
     {"exact", FORM_BOOL, "Allow no other values"},
-    {0},
+    {},
 };
 
 static const struct form_field condition[] = {
     {"pointer", FORM_TEXT, "A JSON pointer into the predicate", HARMLESS},
     {"op", FORM_TEXT, "The comparison", .words = "== != < <= > >= in matches exists"},
     {"value", FORM_ANY, "The value to compare with", HARMLESS},
-    {0},
+    {},
 };
 
 static const struct form_field package[] = {
     {"purl", FORM_TEXT, "A package URL"},
     {"versions", FORM_TEXTS, "Patterns of versions"},
-    {0},
+    {},
 };
 
 static const struct form_field exception[] = {
@@ -94,7 +94,7 @@ static const struct form_field exception[] = {
     {"until", FORM_TEXT, "When the exception expires"},
     {"reason", FORM_TEXT, "Why it is ignored"},
     {"by", FORM_TEXT, "Who decided to ignore it", HARMLESS},
-    {0},
+    {},
 };
 
 const struct form_field form_gate_fields[] = {
@@ -212,21 +212,21 @@ const struct form_field form_gate_fields[] = {
     {"allow_warnings", FORM_BOOL, "Tests with warnings pass", .api = "allowWarnings"},
     {"on_missing", FORM_TEXT, "The result if there is no evidence", .words = "fail pass warn",
      .api = "onMissing"},
-    {0},
+    {},
 };
 
 /* --- stages ----------------------------------------------------------------------------------- */
 
 static const struct form_field some_gates[] = {
     {"gates", FORM_TEXTS, "The ids of the gates that apply", EXPLICIT},
-    {0},
+    {},
 };
 
 static const struct form_field override[] = {
     PEOPLE,
     {"ttl", FORM_DURATION, "How long an override is valid"},
     {"freezes", FORM_BOOL, "These users can also exempt a promotion from a freeze"},
-    {0},
+    {},
 };
 
 static const struct form_field tags[] = {
@@ -234,7 +234,7 @@ static const struct form_field tags[] = {
     {"channels", FORM_TEXTS, "The tags that can move, such as stable"},
     {"keep_revisions", FORM_NUMBER, "How many revisions can be rolled back to",
      .api = "keepRevisions"},
-    {0},
+    {},
 };
 
 static const struct form_field stage[] = {
@@ -257,7 +257,7 @@ static const struct form_field stage[] = {
     {"rollback", FORM_OBJECT, "The gates that apply to rollbacks", some_gates},
     {"sync", FORM_OBJECT, "The gates that apply to attachments that are added later", some_gates},
     {"override", FORM_OBJECT, "Who may override gates", override},
-    {0},
+    {},
 };
 
 /* --- the pipeline ----------------------------------------------------------------------------- */
@@ -265,7 +265,7 @@ static const struct form_field stage[] = {
 static const struct form_field changes[] = {
     PEOPLE,
     {"expire", FORM_DURATION, "How long a change waits"},
-    {0},
+    {},
 };
 
 static const struct form_field key[] = {
@@ -273,7 +273,7 @@ static const struct form_field key[] = {
     {"scanner", FORM_TEXT, "A scanner of this registry, instead of a key"},
     {"hash", FORM_TEXT, "The hash algorithm of its signatures", .words = "sha256 sha384 sha512"},
     SIGNER,
-    {0},
+    {},
 };
 
 static const struct form_field identity[] = {
@@ -290,7 +290,7 @@ static const struct form_field identity[] = {
     {"trigger", FORM_ANY, "The events that started them, such as push"},
     {"runner", FORM_ANY, "Their kinds of runner, such as github-hosted"},
     SIGNER,
-    {0},
+    {},
 };
 
 static const struct form_field root[] = {
@@ -298,12 +298,12 @@ static const struct form_field root[] = {
     {"crls", FORM_TEXT, "Their revocation lists"},
     {"trusted_root", FORM_ANY, "The content of Sigstore's trusted_root.json", .api = "trustedRoot"},
     {"trusted_root_file", FORM_TEXT, "A file with that content, relative to this file"},
-    {0},
+    {},
 };
 
 static const struct form_field witness[] = {
     {"pem", FORM_TEXT, "Its certificates or its public key"},
-    {0},
+    {},
 };
 
 const struct form_field form_pipeline_fields[] = {
@@ -318,5 +318,5 @@ const struct form_field form_pipeline_fields[] = {
     {"roots", FORM_NAMED, "The CAs of those certificates", root},
     {"timestamps", FORM_NAMED, "Timestamp authorities", witness},
     {"logs", FORM_NAMED, "Transparency logs", witness},
-    {0},
+    {},
 };

@@ -135,7 +135,7 @@ static bool has_content(const json_t *cell)
 static json_t *cells_json(struct board *board, const struct stage *stage, struct bytes repository)
 {
     const struct pipeline *pipeline = board->pipeline;
-    struct release_image leaders[STAGES_MAX] = {0};
+    struct release_image leaders[STAGES_MAX] = {};
     json_t *cells = json_array();
     struct buffer name;
     bool has_some = false;

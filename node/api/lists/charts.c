@@ -225,7 +225,7 @@ static bool add_tag(struct listing *listing, struct bytes name, bool is_offered)
 
 static bool may_have_charts(struct catalog_txn *txn, struct bytes repository)
 {
-    struct tags_stamp stamp = {0};
+    struct tags_stamp stamp = {};
     bool has_stamp = tags_stamp_read(txn, repository, &stamp);
     uint64_t name = hash_bytes(0, repository);
     uint64_t state = hash_bytes(name, bytes_of(&stamp, sizeof stamp));

@@ -535,7 +535,7 @@ bool findings_step(struct api_call *call)
     }
     exchange_view_access(call->exchange, call->txn, &listing.access);
     if (search_images(&listing)) {
-        search->query.after = (struct digest){0};
+        search->query.after = (struct digest){};
     }
     is_ready = !scan_reader_lacks(search->reader);
     json_decref(listing.matches);

@@ -56,5 +56,5 @@ const struct route routes_lists[] = {
               .state_size = sizeof(json_t *), .state_release = charts_release, .is_long = true),
     API_ROUTE(HTTP_GET_, "/helm/{name}/index.yaml", ACCESS_LOGIN, .view = charts_get,
               .state_size = sizeof(json_t *), .state_release = charts_release, .is_long = true),
-    {0},
+    {},
 };

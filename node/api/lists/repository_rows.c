@@ -15,7 +15,7 @@ void repository_rows_add(struct repository_rows *rows, const struct repository_r
 void repository_rows_release(struct repository_rows *rows)
 {
     free(rows->all);
-    *rows = (struct repository_rows){0};
+    *rows = (struct repository_rows){};
 }
 
 /* --- order ------------------------------------------------------------------------------------ */

@@ -114,7 +114,7 @@ static void take_list(struct background_read *read, struct buffer *content)
 
     call->content_type = "application/gzip";
     call->content = *content;
-    *content = (struct buffer){0};
+    *content = (struct buffer){};
 }
 
 static void loaded_cb(struct background_read *read, enum error error)

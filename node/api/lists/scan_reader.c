@@ -440,7 +440,7 @@ static void read_local(struct background_job *job)
 
     json_object_foreach_safe(ahead->expected, next, key, value)
     {
-        struct buffer text = {0};
+        struct buffer text = {};
         struct digest blob;
 
         if (ahead->size + AHEAD_BLOB_MAX > AHEAD_MAX || clock_monotonic_ms() > ahead->deadline_ms) {

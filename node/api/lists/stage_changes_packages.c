@@ -198,7 +198,7 @@ static json_t *other_platforms(const struct change_pair *pair, const json_t *com
 json_t *change_packages(const struct change_pair *pair, struct package_lists *lists)
 {
     struct scan_record rows[2] = {{.has_result = false}, {.has_result = false}};
-    struct digest manifests[2] = {{0}, {0}};
+    struct digest manifests[2] = {{}, {}};
     json_t *platform = NULL, *result;
 
     if (change_has_no_content(pair)) {

@@ -577,7 +577,7 @@ static void add_found(const struct change_pair *pair, const struct scan_reader *
         scan_reader_lacks(reader)) {
         return;
     }
-    alone.before.digest = (struct digest){0};
+    alone.before.digest = (struct digest){};
     if (find_tally(&alone, reader, &tally, lists, NULL) == OK ||
         (!scan_reader_lacks(reader) && compare_lists(&alone, &tally, lists) &&
          json_array_size(lists[0]) > 0)) {

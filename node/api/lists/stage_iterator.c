@@ -59,7 +59,7 @@ enum iterator_progress stage_iterator_step(struct stage_iterator *iterator, stru
                                                   .stage = &(*pipeline)->stages[iterator->stage]});
     }
     if (*pipeline == NULL || !find_stage(iterator, *pipeline)) {
-        iterator->revision = (struct digest){0};
+        iterator->revision = (struct digest){};
     }
     return ITERATOR_PAUSED;
 }

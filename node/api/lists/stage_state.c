@@ -309,7 +309,7 @@ static enum stage_progress visit_repository(struct walking *walking, struct byte
     if (progress != STAGE_DONE) {
         return progress;
     }
-    move_to(walking, &(struct digest){0});
+    move_to(walking, &(struct digest){});
     walking->walk->n_ahead -= walking->walk->n_ahead > 0;
     return pause_if_late(walking);
 }
@@ -321,7 +321,7 @@ static enum stage_progress visit_repositories(struct walking *walking, struct by
     struct bytes name;
 
     if (repos->wildcard == WILDCARD_NONE) {
-        return last.size == 0 ? visit_repository(walking, repos->text, (struct digest){0})
+        return last.size == 0 ? visit_repository(walking, repos->text, (struct digest){})
                               : STAGE_DONE;
     }
     /* A name equal to the prefix would leave nothing for the wildcard. */
@@ -330,7 +330,7 @@ static enum stage_progress visit_repositories(struct walking *walking, struct by
         if (!bytes_starts_with(name, repos->prefix)) {
             break;
         }
-        progress = visit_repository(walking, name, (struct digest){0});
+        progress = visit_repository(walking, name, (struct digest){});
         if (progress != STAGE_DONE) {
             break;
         }

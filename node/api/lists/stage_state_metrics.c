@@ -95,7 +95,7 @@ static void finish(struct stage_survey *survey, bool is_whole)
     } else {
         free(survey->next.rows);
     }
-    survey->next = (struct result){0};
+    survey->next = (struct result){};
     stage_iterator_reset(&survey->iterator);
     (void)periodic_end(&survey->job);
 }
@@ -152,7 +152,7 @@ static void tick(struct periodic *job)
         return;
     }
     if (!has_pipelines(worker) || !periodic_leads(&survey->job)) {
-        publish(survey, (struct result){0});
+        publish(survey, (struct result){});
         survey->repeats_ms = 0;
         return;
     }

@@ -60,8 +60,8 @@ static bool count_one(struct listing *listing, struct bytes name)
                                     (json_int_t)share->together, "tags", (json_int_t)usage.tags,
                                     "pushed", stamp_json(listing->txn, share->pushed_ms), "pulled",
                                     stamp_json(listing->txn, share->pulled_ms)));
-    listing->place = (struct share_place){0};
-    listing->share = (struct share){0};
+    listing->place = (struct share_place){};
+    listing->share = (struct share){};
     return true;
 }
 
@@ -123,7 +123,7 @@ static struct bytes next_field(struct bytes *rest)
 static bool read_place(struct listing *listing, struct bytes *name)
 {
     struct bytes rest = listing->page.last, digest;
-    uint64_t numbers[NUMBERS] = {0};
+    uint64_t numbers[NUMBERS] = {};
     struct share *share = &listing->share;
 
     *name = rest;

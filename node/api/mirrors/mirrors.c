@@ -270,5 +270,5 @@ const struct route routes_mirrors[] = {
               .waits_for_all = true),
     API_ROUTE(HTTP_GET_, "/api/v1/mirrors/{mirror}/status", ACCESS_ADMIN, .view = mirror_status,
               .is_long = true),
-    {0},
+    {},
 };

@@ -172,7 +172,7 @@ static bool write_details(const struct listing *listing, const struct promotion 
  * the same filter as all others. */
 static void add_of_promotion(struct listing *listing, const struct audit_record *record)
 {
-    struct promotion promotion = {0};
+    struct promotion promotion = {};
     bool is_known = promotion_load(listing->txn, record->subject, &promotion) == OK;
     bool is_of_caller = is_own(listing, record), is_shown;
     struct audit_record shown = *record;

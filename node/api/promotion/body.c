@@ -266,7 +266,7 @@ enum error promotion_body_parse(struct bytes json, struct promotion_body *out, s
     size_t kind = 0;
     enum error error;
 
-    *out = (struct promotion_body){0};
+    *out = (struct promotion_body){};
     error = json_parse(json, API_BODY_MAX, &out->document, why);
     if (error == OK) {
         error = document_check_members(out->document, "promotion", allowed, NULL, why);
@@ -318,5 +318,5 @@ void promotion_body_release(struct promotion_body *body)
     free(body->request.expects);
     json_decref(body->document);
     buffer_release(&body->answers);
-    *body = (struct promotion_body){0};
+    *body = (struct promotion_body){};
 }

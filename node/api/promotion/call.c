@@ -151,7 +151,7 @@ void promotion_call_propose(struct promotion_call *call, struct buffer *command,
     call->applied = applied;
     job_origin_add(call->exchange, command);
     call->propose.bytes = *command;
-    *command = (struct buffer){0};
+    *command = (struct buffer){};
     exchange_propose(call->exchange, &call->propose, proposed_cb);
 }
 
@@ -435,7 +435,7 @@ static void check_and_commit(struct promotion_call *call, const struct promotion
     command = api_command();
     command_id_make(&id);
     command_promotion_commit_checked(&command, &id, exchange_actor(call->exchange),
-                                     bytes_of_string(call->id), &(struct digest){0}, level);
+                                     bytes_of_string(call->id), &(struct digest){}, level);
     promotion_call_propose(call, &command, commit_applied);
 }
 

@@ -189,7 +189,7 @@ static json_t *page_json(struct api_call *call, const struct pipeline *pipeline,
 static enum error candidates_list(struct api_call *call)
 {
     struct pipeline *pipeline = NULL;
-    struct digest last = {0};
+    struct digest last = {};
     struct bytes text;
     uint64_t n = 0;
     enum error error = query_pipeline(call, &pipeline);
@@ -276,9 +276,9 @@ static enum error candidate_post(struct api_call *call)
     static const char place[] = "the candidate";
     const json_t *list = json_object_get(call->body, "items");
     struct bytes pipeline = BYTES_NONE, name = BYTES_NONE;
-    struct candidate_item items[PROMOTION_ITEMS_MAX] = {0};
+    struct candidate_item items[PROMOTION_ITEMS_MAX] = {};
     size_t n = json_array_size(list);
-    struct digest id = {0};
+    struct digest id = {};
     enum error error = api_check_members(call, place, allowed);
 
     error = error != OK ? error
@@ -308,5 +308,5 @@ const struct route routes_candidates[] = {
               .reads_first = true, .change = candidate_post, .status = 201),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/candidates/{candidate}", ACCESS_LOGIN,
               .view = candidate_get),
-    {0},
+    {},
 };

@@ -191,7 +191,7 @@ static void dry_run_work(struct promotion_call *call)
 {
     struct catalog *catalog = exchange_worker(call->exchange)->catalog;
     struct pipeline *pipeline = NULL;
-    struct promotion promotion = {0};
+    struct promotion promotion = {};
     struct catalog_txn txn;
 
     shared_view_begin(catalog);

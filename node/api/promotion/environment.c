@@ -331,7 +331,7 @@ static void compare_tag(struct comparison *comparison, const struct environment_
     json_t *ours, *theirs;
 
     if (catalog_tag(call->txn, other, tag, &there) != OK) {
-        there = (struct tag_record){0};
+        there = (struct tag_record){};
     } else if (is_back || digest_equal(&there.digest, &here->interval.digest)) {
         return; /* The first pass compares the tags that both have. */
     }

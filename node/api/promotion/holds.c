@@ -337,5 +337,5 @@ const struct route routes_holds[] = {
               .body = API_BODY_JSON, .state_size = sizeof(struct quarantining),
               .state_release = quarantining_release, .reads_first = true, .patterns = "quarantines",
               .change = quarantine_post, .status = 201),
-    {0},
+    {},
 };

@@ -30,7 +30,7 @@ static const struct obstacle *obstacle_of(struct worker *worker)
     static const struct obstacle full = {"the disk of this node has no room for them",
                                          "free up space on the disks, or promote fewer images at a "
                                          "time; see `caisson cluster status`"};
-    struct repair_status repair = {0};
+    struct repair_status repair = {};
     struct bucket_status bucket;
 
     bucket_status(worker->bucket, &bucket);

@@ -96,7 +96,7 @@ void linked_call_write_create(const struct promotion_call *call, const struct co
 static enum error check_linked(const struct promotion_call *call, struct bytes id,
                                struct reason *why)
 {
-    struct promotion promotion = {0};
+    struct promotion promotion = {};
     struct catalog_txn txn;
     enum error error;
     bool is_shown;
@@ -229,7 +229,7 @@ size_t linked_call_index(const struct promotion_call *call)
  * that it is unknown. */
 static void find_next_created(struct promotion_call *call, size_t index)
 {
-    struct promotion promotion = {0};
+    struct promotion promotion = {};
     struct bytes id = BYTES_LITERAL("");
     struct catalog_txn txn;
 

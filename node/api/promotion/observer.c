@@ -158,7 +158,7 @@ static struct shared *evaluate(struct observed *observed, struct worker *worker,
     shared->began_ns = began_ns;
     shared->cursor = cursor;
     shared->next_ms = dependencies_next_ms(&out->evaluation, now_ms);
-    shared->dependencies = (struct dependencies){0};
+    shared->dependencies = (struct dependencies){};
     dependencies_find(&out->promotion, &out->evaluation, &shared->dependencies);
     replace_last(observed, shared);
     return shared;

@@ -242,7 +242,7 @@ static enum error check_document(struct api_call *call, struct bytes text, struc
 enum error pipeline_put(struct api_call *call)
 {
     struct pipeline *pipeline = NULL;
-    struct digest expected = {0};
+    struct digest expected = {};
     struct buffer text;
     field_spelling previous;
     enum error error;

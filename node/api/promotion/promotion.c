@@ -67,5 +67,5 @@ const struct route routes_promotion[] = {
               .is_long = true),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/activity", ACCESS_LOGIN, .view = activity_get,
               .is_long = true),
-    {0},
+    {},
 };

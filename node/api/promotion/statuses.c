@@ -119,7 +119,7 @@ static enum error propose_report(struct api_call *call, const struct report *rep
                                  struct bytes repository)
 {
     struct result_scope scope = {.renames = 0};
-    struct buffer memory = {0};
+    struct buffer memory = {};
     enum error error = OK;
 
     /* Until all members can store a scope, a report is about the digest alone. */
@@ -142,7 +142,7 @@ static enum error propose_report(struct api_call *call, const struct report *rep
 
 static enum error status_post(struct api_call *call)
 {
-    struct report report = {0};
+    struct report report = {};
     struct bytes repository;
     enum error error = read_report(call->body, &report, call->why);
 
@@ -186,5 +186,5 @@ const struct route routes_statuses[] = {
               .reads_first = true, .change = status_post, .status = 201),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/statuses", ACCESS_LOGIN, .view = statuses_list,
               .is_long = true),
-    {0},
+    {},
 };

@@ -69,7 +69,7 @@ static void read_secret(struct api_call *call)
 static bool token_is_good(struct exchange *exchange, const char *wanted)
 {
     struct bytes token;
-    uint8_t given[WEBHOOK_TOKEN_SIZE] = {0};
+    uint8_t given[WEBHOOK_TOKEN_SIZE] = {};
 
     if (!exchange_query(exchange, "token", 0, &token) || token.size != sizeof given) {
         return false;
@@ -171,5 +171,5 @@ const struct route routes_webhook[] = {
               .body = API_BODY_JSON, .body_max = BODY_MAX, .reads_first = true,
               .state_size = sizeof(struct answer_state), .state_release = state_release,
               .change = webhook_post, .conflict_status = 412),
-    {0},
+    {},
 };

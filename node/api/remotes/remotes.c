@@ -155,12 +155,12 @@ const struct route routes_remotes[] = {
     ROUTE_WITH(HTTP_POST_, "/api/v1/remotes/{remote}/refresh", ACCESS_ADMIN, api_run,
                &remote_refresh),
     ROUTE_WITH(HTTP_POST_, "/api/v1/remotes/{remote}/check", ACCESS_ADMIN, api_run, &remote_check),
-    {0},
+    {},
 };
 
 const struct route routes_health_of_peers[] = {
     ROUTE(HTTP_GET_, "/internal/v1/remotes", ACCESS_PEER, health_get_for_peer),
     ROUTE(HTTP_GET_, "/internal/v1/remote/probes", ACCESS_PEER, probes_get_for_peer),
     ROUTE(HTTP_GET_, "/internal/v1/remote/check", ACCESS_PEER, check_get_for_peer),
-    {0},
+    {},
 };

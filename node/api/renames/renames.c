@@ -208,5 +208,5 @@ const struct route routes_renames[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/aliases", ACCESS_ADMIN, .view = alias_list),
     API_ROUTE(HTTP_DELETE_, "/api/v1/aliases", ACCESS_ADMIN, .change = alias_delete,
               .waits_for_all = true),
-    {0},
+    {},
 };

@@ -163,5 +163,5 @@ const struct route routes_caches[] = {
     API_ROUTE(HTTP_PUT_, "/api/v1/caches", ACCESS_ADMIN, .body = API_BODY_JSON,
               .patterns = "caches", .change = cache_put),
     API_ROUTE(HTTP_DELETE_, "/api/v1/caches", ACCESS_ADMIN, .change = cache_delete),
-    {0},
+    {},
 };

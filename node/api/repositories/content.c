@@ -278,5 +278,5 @@ const struct route routes_repository_content[] = {
     API_ROUTE(HTTP_DELETE_, "/api/v1/repositories/{name}/content", ACCESS_DELETE,
               .state_size = sizeof(struct deletion_request), .reads_first = true,
               .change = repository_delete, .refused = deletion_refused, .waits_for_all = true),
-    {0},
+    {},
 };

@@ -33,5 +33,5 @@ static enum error overlap_list(struct api_call *call)
 
 const struct route routes_overlaps[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/overlaps", ACCESS_ADMIN, .view = overlap_list, .is_long = true),
-    {0},
+    {},
 };

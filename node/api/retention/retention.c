@@ -536,5 +536,5 @@ const struct route routes_retention[] = {
     ROUTE(HTTP_POST_, "/api/v1/retention-runs", ACCESS_ADMIN, post_run),
     API_ROUTE(HTTP_GET_, "/api/v1/retention-why", ACCESS_LOGIN, .view = explain_read,
               .then = explain_start, .state_size = sizeof(struct explanation)),
-    {0},
+    {},
 };

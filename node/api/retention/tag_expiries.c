@@ -112,5 +112,5 @@ const struct route routes_tag_expiries[] = {
               .reads_first = true, .change = end_put),
     API_ROUTE(HTTP_DELETE_, "/api/v1/tag-ends", ACCESS_LOGIN, .reads_first = true,
               .change = end_delete),
-    {0},
+    {},
 };

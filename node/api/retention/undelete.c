@@ -425,5 +425,5 @@ const struct route routes_undelete[] = {
     API_ROUTE(HTTP_POST_, "/api/v1/undelete/batch", ACCESS_LOGIN, .body = API_BODY_JSON,
               .reads_first = true, .change = undelete_all, .conflict_status = 412),
     API_ROUTE(HTTP_GET_, "/api/v1/untagged", ACCESS_LOGIN, .view = untagged_list),
-    {0},
+    {},
 };

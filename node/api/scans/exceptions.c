@@ -315,5 +315,5 @@ const struct route routes_exceptions[] = {
               .view = exception_show),
     API_ROUTE(HTTP_DELETE_, "/api/v1/exceptions/{exception}", ACCESS_ADMIN,
               .change = exception_delete),
-    {0},
+    {},
 };

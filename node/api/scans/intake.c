@@ -676,5 +676,5 @@ const struct route routes_scan_intake[] = {
     LEADER_ROUTE(HTTP_POST_, "/api/v1/scans/{digest}/{scanner}/failure", .check = sender_check,
                  .body = API_BODY_JSON, .state_size = sizeof(struct failure_state),
                  .change = failure_change, .refused = job_refused, .then = failure_answer),
-    {0},
+    {},
 };

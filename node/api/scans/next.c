@@ -365,5 +365,5 @@ const struct route routes_scan_next[] = {
                                              .retries = true,
                                              .then = wait_for_jobs}),
               false),
-    {0},
+    {},
 };

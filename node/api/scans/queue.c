@@ -408,5 +408,5 @@ const struct route routes_scan_queue[] = {
     LEADER_ROUTE(HTTP_GET_, "/api/v1/scans", ACCESS_LOGIN, .view = queue_show),
     LEADER_ROUTE(HTTP_POST_, "/api/v1/scans/request", ACCESS_LOGIN, .body = API_BODY_JSON,
                  .view = request_post),
-    {0},
+    {},
 };

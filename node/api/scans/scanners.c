@@ -191,5 +191,5 @@ const struct route routes_scanners[] = {
               .waits_for_all = true),
     API_ROUTE(HTTP_DELETE_, "/api/v1/scanners/{account}", ACCESS_ADMIN, .change = scanner_delete,
               .has_more = scanner_set_has_more, .waits_for_all = true),
-    {0},
+    {},
 };

@@ -66,7 +66,7 @@ static void get_for_peer(struct exchange *exchange)
 const struct route routes_refusals_of_peers[] = {
     ROUTE(HTTP_GET_, "/internal/v1/refusals/{request}", ACCESS_PEER, get_for_peer),
     ROUTE(HTTP_GET_, "/internal/v1/remotes/{remote}/wanted", ACCESS_PEER, wanted_get_for_peer),
-    {0},
+    {},
 };
 
 /* --- all nodes -------------------------------------------------------------------------------- */

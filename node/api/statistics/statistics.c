@@ -223,5 +223,5 @@ static enum error statistics_get(struct api_call *call)
 
 const struct route routes_statistics[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/statistics", ACCESS_LOGIN, .view = statistics_get),
-    {0},
+    {},
 };

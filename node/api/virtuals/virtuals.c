@@ -217,5 +217,5 @@ const struct route routes_virtuals[] = {
               .has_more = virtual_delete_has_more, .waits_for_all = true),
     API_ROUTE(HTTP_GET_, "/api/v1/virtuals/{virtual}/explain", ACCESS_LOGIN,
               .view = virtual_explain),
-    {0},
+    {},
 };

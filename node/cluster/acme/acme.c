@@ -337,7 +337,7 @@ static void begin(struct acme *acme, enum acme_state state)
 /* If the certificate is a new one, forget what was known of the last. */
 static void note_held(struct acme *acme, const struct acme_record *record)
 {
-    struct held *held = &acme->held, fresh = {0};
+    struct held *held = &acme->held, fresh = {};
     bool is_early = held->exists && tls_period_left(&held->period, tls_clock_ms()) > EARLY_LEFT;
 
     fresh.exists = tls_certificate_period(record->text, &fresh.period, NULL) == OK;

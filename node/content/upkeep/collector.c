@@ -85,7 +85,7 @@ static void run_over(struct collector *collector)
                  " unused repository links",
                  collector->run.blobs, collector->run.bytes, collector->run.links);
     }
-    collector->run = (struct collect_result){0};
+    collector->run = (struct collect_result){};
     collector->expired = 0;
     /* A request stands until the grace period watch confirms the grace periods that were due then:
      * it is a little behind, and after a start far behind. */
@@ -111,7 +111,7 @@ static void proposed_cb(struct periodic_proposal *request, enum error error,
                         const struct command_result *answer)
 {
     struct collector *collector = container_of(request, struct collector, propose);
-    struct collect_result result = {0};
+    struct collect_result result = {};
 
     if (error == OK && answer->error == OK && collect_result_read(answer->body, &result) == OK) {
         collector_add(collector, &result);

@@ -451,7 +451,7 @@ static void caught_up_cb(struct control_read *read, enum error error)
 static void catch_up(struct copy_trimmer *trimmer)
 {
     trimmer->is_swept = false;
-    trimmer->cursor = (struct digest){0};
+    trimmer->cursor = (struct digest){};
     trimmer->state = TRIMMER_TELLING;
     periodic_begin(&trimmer->job);
     control_read(trimmer->worker, &trimmer->read, caught_up_cb);

@@ -46,7 +46,7 @@ static void pass_end(struct history_pruner *pruner, uint64_t rest_ms)
         LOG_INFO("deleted %" PRIu64 " old history records", pruner->n_pruned);
     }
     pruner->n_pruned = 0;
-    pruner->place = (struct prune_place){0};
+    pruner->place = (struct prune_place){};
     pruner->next_ms = clock_monotonic_ms() + rest_ms;
 }
 

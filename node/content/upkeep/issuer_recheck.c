@@ -726,7 +726,7 @@ static void next_person(struct pass *pass)
     uint64_t now_ms = agreed_time_ms(pass->worker);
     struct identity_provider provider;
     struct consensus_status status;
-    struct issuer issuer = {0};
+    struct issuer issuer = {};
     struct catalog_txn txn;
     char last[ACTOR_MAX + 1];
     bool is_found;

@@ -189,7 +189,7 @@ static void pass_begin(struct scrub *scrub)
     scrub->n_open = n;
     scrub->state.last = scrub->state.pass;
     scrub->state.pass = (struct scrub_pass){.started_ms = clock_wall_ms()};
-    scrub->state.cursor = (struct digest){0};
+    scrub->state.cursor = (struct digest){};
     scrub->state.is_running = true;
     LOG_INFO("scrub: starting a pass");
     if (scrub->catalog_check != NULL) {
@@ -236,7 +236,7 @@ static bool pass_is_due(struct scrub *scrub)
 static bool pass_poll(struct scrub *scrub, bool *is_found)
 {
     uint64_t self = peers_self(scrub->worker->peers);
-    struct digest digest = {0};
+    struct digest digest = {};
     struct blob_record blob;
     struct catalog_txn txn;
     unsigned n = 0;

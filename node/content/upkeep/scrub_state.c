@@ -38,7 +38,7 @@ void scrub_state_load(const char *directory, struct scrub_state *out)
     struct buffer content;
     struct unpacker in;
 
-    *out = (struct scrub_state){0};
+    *out = (struct scrub_state){};
     if (durable_read(directory, "scrub", STATE_SIZE_MAX, &content, NULL) == OK) {
         unpack_start(&in, buffer_view(&content));
         unpack_array_of(&in, 6);
@@ -50,7 +50,7 @@ void scrub_state_load(const char *directory, struct scrub_state *out)
             pass_unpack(&in, &out->last);
         }
         if (unpack_end(&in) != OK) {
-            *out = (struct scrub_state){0};
+            *out = (struct scrub_state){};
         }
     }
     buffer_release(&content);

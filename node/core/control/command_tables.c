@@ -22,5 +22,5 @@ size_t command_tables(const struct command_row **rows, size_t rows_max)
 }
 
 const struct route routes_version[] = {
-    {0},
+    {},
 };

@@ -279,7 +279,7 @@ static void propose_call_answer(struct call *call, bool has_returned)
         request->why = propose->why;
         request->difference = propose->difference;
         request->bytes = propose->bytes;
-        propose->bytes = (struct buffer){0};
+        propose->bytes = (struct buffer){};
     } else {
         request->status = ERROR_UNAVAILABLE;
         request->why = &why_stuck;
@@ -385,7 +385,7 @@ static void propose_start(struct control_propose *request)
     propose->flags = request->flags;
     propose->is_dry_run = request->is_dry_run;
     propose->bytes = request->bytes;
-    request->bytes = (struct buffer){0};
+    request->bytes = (struct buffer){};
     call_start(request->worker->control->calls, request->worker, &propose->call, &kind);
 }
 
@@ -467,7 +467,7 @@ void control_propose(struct worker *worker, struct control_propose *request, con
 {
     request->is_dry_run = false;
     request->flags = 0;
-    control_propose_authorized(worker, request, &(const struct buffer){0}, cb);
+    control_propose_authorized(worker, request, &(const struct buffer){}, cb);
 }
 
 /* --- reading ---------------------------------------------------------------------------------- */

@@ -298,11 +298,11 @@ static void find_store(const struct ca_source *source, struct content *content,
 
 enum error ca_store_load(const struct ca_source *source, struct ca_store *out, struct reason *why)
 {
-    struct content content = {0};
+    struct content content = {};
     enum error error = OK;
 
     PRE(!turn_is_on_loop());
-    *out = (struct ca_store){0};
+    *out = (struct ca_store){};
     buffer_init(&content.file, TEXT_MAX);
     buffer_init(&content.stamp, TEXT_MAX);
     buffer_init(&content.directory, TEXT_MAX);
@@ -360,7 +360,7 @@ enum error ca_store_of_text(struct bytes pem, struct ca_store *out, struct reaso
 
 enum error ca_store_check_text(struct bytes pem, struct reason *why)
 {
-    struct ca_store store = {0};
+    struct ca_store store = {};
     enum error error = pem.size > 0 ? ca_store_of_text(pem, &store, why) : OK;
 
     ca_store_release(&store);
@@ -376,5 +376,5 @@ struct ca_store ca_store_share(const struct ca_store *store)
 void ca_store_release(struct ca_store *store)
 {
     X509_STORE_free(store->x509);
-    *store = (struct ca_store){0};
+    *store = (struct ca_store){};
 }

@@ -51,14 +51,14 @@ void file_copy_release(struct file_copy *copy)
 {
     secret_release(&copy->text);
     ca_store_release(&copy->cas);
-    *copy = (struct file_copy){0};
+    *copy = (struct file_copy){};
 }
 
 void file_copy_move(struct file_copy *from, struct file_copy *to)
 {
     file_copy_release(to);
     *to = *from;
-    *from = (struct file_copy){0};
+    *from = (struct file_copy){};
 }
 
 static void write_path(const char *directory, const char *name, char out[PATH_MAX])
@@ -121,7 +121,7 @@ static void *reader_run(void *data)
 
     CHECK(pthread_mutex_lock(&lock) == 0);
     while (!list_is_empty(&reader->waiting)) {
-        struct file_copy copy = {0};
+        struct file_copy copy = {};
 
         list_move(&reader->waiting, &reader->served);
         reader->began_ms = clock_monotonic_ms();

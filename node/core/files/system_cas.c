@@ -68,7 +68,7 @@ static struct place find_place(void)
             return (struct place){.directory = places[i].directory};
         }
     }
-    return (struct place){0};
+    return (struct place){};
 }
 
 static const char *variable(const char *name)

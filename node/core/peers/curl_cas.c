@@ -101,5 +101,5 @@ void curl_cas_release(struct curl_cas *cas)
     ca_store_release(&cas->server);
     ca_store_release(&cas->proxy);
     free(cas->file);
-    *cas = (struct curl_cas){0};
+    *cas = (struct curl_cas){};
 }

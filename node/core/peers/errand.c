@@ -42,11 +42,11 @@ static bool is_alone(const struct errand *errand)
 static void list_members(struct errand *errand)
 {
     struct peers *peers = errand->worker->peers;
-    uint64_t all[PEERS_MAX], ring[PEERS_MAX] = {0};
+    uint64_t all[PEERS_MAX], ring[PEERS_MAX] = {};
     size_t n_all = is_alone(errand) ? 0 : peers_to_wait_for(peers, all), n = 1, first = 0;
 
     if (errand->turn.until_ms != 0 && errand->turn.until_ms <= clock_monotonic_ms()) {
-        errand->turn = (struct errand_turn){0};
+        errand->turn = (struct errand_turn){};
     }
     for (size_t i = 0; i < n_all && n < PEERS_MAX; i++) {
         if (all[i] != peers_self(peers) && !peers_is_down(peers, all[i])) {

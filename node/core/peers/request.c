@@ -108,7 +108,7 @@ void peer_request_init(struct peer_request *request, uint64_t member, const char
 {
     CURL *easy = dial_new_handle();
 
-    *request = (struct peer_request){0};
+    *request = (struct peer_request){};
     request->idle_ms = PEER_IDLE_MS;
     request->events = events;
     request->request = log_origin();

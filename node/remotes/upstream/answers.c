@@ -74,7 +74,7 @@ void answer_begins(struct upstream_transfer *transfer)
                            (status == 200 || status == 206) && is_blob_content(transfer, status);
     transfer->is_tag_page = transfer->proof == PROOF_NONE && transfer->kind == UPSTREAM_TAGS &&
                             status == 200;
-    transfer->tag_page = (struct tag_page){0};
+    transfer->tag_page = (struct tag_page){};
     transfer->page_bytes = transfer->page_tags = 0;
     buffer_release(&transfer->body);
     transfer->body_max = body_limit(transfer, status);

@@ -108,7 +108,7 @@ struct login_token login_token(struct registry *registry, const char *repository
     return cached != NULL && is_good(cached)
                ? (struct login_token){cached->header, cached->serial, cached->is_own,
                                       cached->is_bearer}
-               : (struct login_token){0};
+               : (struct login_token){};
 }
 
 bool login_is_for_repository(const char *repository)
@@ -282,7 +282,7 @@ static enum error judge_answer(struct cached_token *cached, unsigned status, uin
                     status, text[0] != '\0' ? ": " : "", text);
     }
     if (status < 500) { /* The service may have moved: the next request asks the registry. */
-        cached->registry->challenge = (struct challenge){0};
+        cached->registry->challenge = (struct challenge){};
     }
     return fail(why, ERROR_UNAVAILABLE, "%s's token service responded with status %u%s%s",
                 registry_who(cached->registry), status, text[0] != '\0' ? ": " : "", text);
@@ -313,7 +313,7 @@ static void follow(struct cached_token *cached, const struct hop *hop)
         cached->step = STEP_NOTED;
         upstream_kick(cached->registry->upstream);
     } else {
-        cached->registry->challenge = (struct challenge){0};
+        cached->registry->challenge = (struct challenge){};
         cached_token_end(cached, ERROR_DENIED, 0, &why);
     }
     buffer_release(&url);
@@ -395,7 +395,7 @@ static void ask_service(struct cached_token *cached, const char *login)
         (void)fail(&why, ERROR_DENIED,
                    "%s's token service redirects to %s, which may not receive %s",
                    registry_who(cached->registry), host, registry_login_name(cached->registry));
-        registry->challenge = (struct challenge){0};
+        registry->challenge = (struct challenge){};
         cached_token_end(cached, ERROR_DENIED, 0, &why);
         return;
     }

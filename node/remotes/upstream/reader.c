@@ -74,7 +74,7 @@ enum error reader_ask(struct reader *reader, const struct upstream_ask *ask,
 {
     enum error error = reader_call_check(ask->repository, why);
 
-    *answer = (struct reader_answer){0};
+    *answer = (struct reader_answer){};
     if (error == OK && ask->reference != NULL) {
         error = reader_call_check(ask->reference, why);
     }
@@ -86,7 +86,7 @@ void reader_answer_release(struct reader_answer *answer)
     json_decref(answer->is.list);
     free(answer->body);
     free(answer->next);
-    *answer = (struct reader_answer){0};
+    *answer = (struct reader_answer){};
 }
 
 static void page_cb(struct task *task)
@@ -100,11 +100,11 @@ enum error reader_pages(struct reader *reader, const struct api_ask *ask,
                         bool (*visit)(void *data, json_t *item), void *data, struct reason *why)
 {
     struct api_ask page = *ask;
-    struct reader_answer last = {0};
+    struct reader_answer last = {};
     enum error error = OK;
 
     for (unsigned n = 0; error == OK && page.path != NULL; n++) {
-        struct reader_answer answer = {0};
+        struct reader_answer answer = {};
 
         error = n < API_PAGES_MAX ? call_run(reader, page_cb, &page, &answer, why)
                                   : fail(why, ERROR_TOO_LARGE, "%.200s does not end after %u pages",

@@ -153,7 +153,7 @@ static void take_challenge(struct upstream_transfer *transfer, struct challenge 
     const char *header;
     bool keeps_token;
 
-    *out = (struct challenge){0};
+    *out = (struct challenge){};
     for (size_t n = 0; (header = hop_header(transfer->hop, "WWW-Authenticate", n))[0] != '\0';
          n++) {
         challenge_read(bytes_of_string(header), out);

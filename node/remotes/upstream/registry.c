@@ -96,7 +96,7 @@ static enum error set_settings(struct registry *registry, const struct remote_re
     registry->failures = 0;
     registry->down_until_ms = registry->asked_ms = registry->no_referrers_ms = 0;
     registry->has_referrers = false;
-    registry->challenge = (struct challenge){0};
+    registry->challenge = (struct challenge){};
     forget_refused(registry);
     registry->open_ms = 0;
     login_forget(registry);

@@ -60,7 +60,7 @@ void transfer_progress(struct upstream_transfer *transfer)
 {
     transfer->n_tries = transfer->n_logins = 0;
     transfer->limited_ms = 0;
-    transfer->patience = (struct transfer_patience){0};
+    transfer->patience = (struct transfer_patience){};
 }
 
 /* --- steps ------------------------------------------------------------------------------------ */
@@ -445,7 +445,7 @@ static bool is_held(struct upstream_transfer *transfer, enum upstream_kind kind)
 static void send_next(struct upstream_transfer *transfer)
 {
     struct registry *registry = transfer->registry;
-    struct login_token token = {0};
+    struct login_token token = {};
 
     if (transfer->is_fallback && transfer->upstream->command != NULL) {
         /* A command copies that tag like any other. */

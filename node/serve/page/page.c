@@ -76,5 +76,5 @@ static void get_root(struct exchange *exchange)
 
 const struct route routes_page[] = {
     ROUTE(HTTP_GET_ | HTTP_HEAD_, "/", ACCESS_PUBLIC, get_root),
-    {0},
+    {},
 };

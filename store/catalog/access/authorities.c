@@ -96,7 +96,7 @@ static bool certificates_unpack(struct unpacker *in, struct member_certificates 
 {
     struct bytes ca;
 
-    *out = (struct member_certificates){.ca = {0}};
+    *out = (struct member_certificates){.ca = {}};
     unpack_array_of(in, 3);
     times_unpack(in, &out->peers);
     times_unpack(in, &out->clients);
@@ -206,7 +206,7 @@ static void replace(const struct command_context *context, const struct cluster_
 /* Does the member have a certificate of this former CA? All zero stands for any former CA. */
 static bool needs_ca(struct catalog_txn *txn, uint64_t member, const uint8_t ca[SHA256_SIZE])
 {
-    static const uint8_t former[SHA256_SIZE] = {0};
+    static const uint8_t former[SHA256_SIZE] = {};
     struct member_certificates told;
 
     return catalog_member_certificates(txn, member, &told) == OK &&

@@ -36,7 +36,7 @@ static uint64_t count_pruned(struct catalog_txn *txn)
 
 static struct digest digest_of_record(struct catalog_txn *txn, uint64_t number)
 {
-    struct digest digest = {0};
+    struct digest digest = {};
     struct table_key key = audit_key(number);
     struct bytes value;
 

@@ -34,7 +34,7 @@ static void count_add(struct blobs_count *count, const struct holder_group *grou
 
 struct blobs_count catalog_count_cache(struct catalog_txn *txn, uint64_t member)
 {
-    struct blobs_count count = {0};
+    struct blobs_count count = {};
     struct holder_group group;
 
     HOLDER_GROUP_FOR_EACH (group, txn) {
@@ -138,7 +138,7 @@ static void names_apply(const struct command_context *context, struct unpacker *
         }
         step.state = catalog_object_state(step.txn, &step.name);
         if (catalog_blob(step.txn, &step.name.digest, &step.blob) != OK) {
-            step.blob = (struct blob_record){0};
+            step.blob = (struct blob_record){};
         }
         take(&step);
     }

@@ -134,7 +134,7 @@ static bool take_out(const struct command_context *context, const struct remote_
     for (unsigned n = 0;; n++) {
         struct bytes repository =
             catalog_first_user(context->txn, &drop->digest, table_key_view(&prefix));
-        struct evict_result gone = {0};
+        struct evict_result gone = {};
         struct manifest_record manifest;
         struct table_key copy;
         if (repository.size == 0 || n == DROP_REPOSITORIES_MAX) {

@@ -397,7 +397,7 @@ static bool make_room(const struct command_context *context, struct bytes glob,
     struct choosing choosing = {
         .txn = context->txn, .goal = &goal, .glob = glob, .max = EVICT_IMAGES_MAX};
     struct command_context acting = *context;
-    struct evict_result gone = {0};
+    struct evict_result gone = {};
 
     /* The user who pushed is not the one who removes them. */
     acting.actor = BYTES_LITERAL("caisson");
@@ -515,7 +515,7 @@ void apply_remote_evict(const struct command_context *context, struct unpacker *
                         struct outcome *outcome)
 {
     size_t n = unpack_array(body);
-    struct evict_result gone = {0};
+    struct evict_result gone = {};
 
     for (size_t i = 0; i < n && i < EVICT_IMAGES_MAX && unpack_status(body) == OK; i++) {
         struct bytes repository;

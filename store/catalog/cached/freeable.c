@@ -143,7 +143,7 @@ struct usage freeable_usage(struct catalog_txn *txn, struct bytes glob,
                             const struct arrival *arrival, uint64_t now_ms)
 {
     struct bytes repository;
-    struct usage sum = {0};
+    struct usage sum = {};
 
     if (!evictable_may_match(txn, glob)) {
         return sum;

@@ -231,7 +231,7 @@ static bool remove_content(const struct command_context *context, struct bytes n
     for (size_t n = 0; n < most;) {
         struct bytes under = table_key_view(&prefix);
         struct bytes next = catalog_next_repository(context->txn, under, under);
-        struct evict_result gone = {0};
+        struct evict_result gone = {};
         struct table_key repository;
 
         if (next.size == 0) {

@@ -107,7 +107,7 @@ void catalog_collected(struct catalog_txn *txn, struct collected *out)
     struct unpacker in;
     struct bytes value;
 
-    *out = (struct collected){0};
+    *out = (struct collected){};
     if (table_get(txn, TABLE_COLLECTION, COLLECTED_KEY, &value) != OK) {
         return;
     }
@@ -211,7 +211,7 @@ static void grace_collect(const struct command_context *context, uint64_t by_ms,
 void apply_collect(const struct command_context *context, struct unpacker *body,
                    struct outcome *outcome)
 {
-    struct collect_result collected = {0};
+    struct collect_result collected = {};
     struct grace_due due;
     uint64_t by_ms, max;
 

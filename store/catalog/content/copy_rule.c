@@ -90,7 +90,7 @@ void copies_to_confirm(struct catalog_txn *txn, const struct blob_record *blob, 
     uint64_t live[HOLDERS_MAX];
     size_t n = catalog_live_holders(txn, blob, live);
 
-    *out = (struct copy_evidence){0};
+    *out = (struct copy_evidence){};
     if (exit != COPY_RELEASE ? blob->has_object : blob_is_cold(blob)) {
         out->object = blob->object;
     }

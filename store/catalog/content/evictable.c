@@ -13,7 +13,7 @@ void catalog_remote_usage(struct catalog_txn *txn, struct bytes name, struct usa
     struct bytes repository;
     struct table_key prefix;
 
-    *out = (struct usage){0};
+    *out = (struct usage){};
     if (name.size == 0 || name.size > REMOTE_NAME_MAX) {
         return;
     }
@@ -44,7 +44,7 @@ bool evictable_may_match(struct catalog_txn *txn, struct bytes glob)
 
 struct usage evictable_usage(struct catalog_txn *txn, struct bytes glob)
 {
-    struct usage sum = {0}, usage;
+    struct usage sum = {}, usage;
     struct bytes repository;
     struct quota quota;
 

@@ -285,7 +285,7 @@ bool write_quorum_check(struct catalog_txn *txn, struct bytes repository,
     size_t n;
 
     if (catalog_blob(txn, digest, &blob) != OK) {
-        blob = (struct blob_record){0};
+        blob = (struct blob_record){};
     }
     if (is_in_bucket(txn, &blob)) {
         return true;
@@ -317,7 +317,7 @@ bool write_quorum_check(struct catalog_txn *txn, struct bytes repository,
 void blob_register(struct catalog_txn *txn, const struct digest *digest, uint64_t size,
                    unsigned slot, const struct claim *claim, uint64_t time_ms)
 {
-    struct blob_record old = {0}, new;
+    struct blob_record old = {}, new;
     bool is_new = catalog_blob(txn, digest, &old) != OK;
 
     new = old;

@@ -11,7 +11,7 @@ enum error image_check_depth(struct catalog_txn *txn, struct bytes repository,
 {
     /* An index that fits at one depth may not fit further down, so it is read once for each depth
      * at which it occurs. Reading it for each path would take exponential time. */
-    struct digest_set seen_at[IMAGE_DEPTH_MAX + 1] = {0};
+    struct digest_set seen_at[IMAGE_DEPTH_MAX + 1] = {};
     struct image_cursor cursor;
 
     if (catalog_level(txn) < LEVEL_8) {

@@ -216,7 +216,7 @@ enum error catalog_manifest(struct catalog_txn *txn, struct bytes repository,
     if (table_get(txn, TABLE_REPOSITORY_MANIFESTS, table_key_view(&key), &value) != OK) {
         return ERROR_MANIFEST_UNKNOWN;
     }
-    *out = (struct manifest_record){0};
+    *out = (struct manifest_record){};
     unpack_start(&in, value);
     n = unpack_array(&in);
     out->media_type = unpack_string(&in, MEDIA_TYPE_MAX);
@@ -249,7 +249,7 @@ bool catalog_is_referred(struct catalog_txn *txn, struct bytes repository,
 static void count_references(struct catalog_txn *txn, struct bytes repository,
                              struct bytes references, int change)
 {
-    struct manifest_record manifest = {0};
+    struct manifest_record manifest = {};
     struct reference reference;
     struct buffer copy;
 

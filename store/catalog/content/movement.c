@@ -6,9 +6,9 @@
 struct blobs_count catalog_count_movement(struct catalog_txn *txn, const struct placement *future,
                                           unsigned copies)
 {
-    uint64_t before[MEMBERS_MAX] = {0}, after[MEMBERS_MAX] = {0};
+    uint64_t before[MEMBERS_MAX] = {}, after[MEMBERS_MAX] = {};
     unsigned ranked_slot = PLACEMENT_SLOTS;
-    struct blobs_count count = {0};
+    struct blobs_count count = {};
     struct placement present;
     struct holder_group group;
 

@@ -162,7 +162,7 @@ bool image_fingerprint(const struct manifest_record *manifest, struct digest *ou
 void image_fingerprints_add(struct catalog_txn *txn, struct bytes images,
                             struct buffer *fingerprints)
 {
-    struct digest_set known = {0};
+    struct digest_set known = {};
     struct digest image, fingerprint;
     struct manifest_record record;
 

@@ -70,7 +70,7 @@ void catalog_usage(struct catalog_txn *txn, struct bytes repository, struct usag
     struct table_key key = key_of_name(repository);
     struct bytes value;
 
-    *out = (struct usage){0};
+    *out = (struct usage){};
     if (table_get(txn, TABLE_USAGE, table_key_view(&key), &value) == OK) {
         *out = usage_read(value);
     }
@@ -374,7 +374,7 @@ void catalog_usage_of(struct catalog_txn *txn, struct bytes glob, struct usage *
         *out = quota.used;
         return;
     }
-    *out = (struct usage){0};
+    *out = (struct usage){};
     walk = match_walk_start(txn, TABLE_USAGE, glob);
     while (match_walk_next(&walk, &repository)) {
         struct usage usage = usage_read(walk.value);
@@ -409,7 +409,7 @@ void command_quota_delete(struct buffer *out, const struct command_id *id, struc
 bool quota_set(const struct command_context *context, struct bytes glob, struct quota *quota,
                struct outcome *outcome)
 {
-    if (catalog_quota(context->txn, glob, &(struct quota){0}) != OK &&
+    if (catalog_quota(context->txn, glob, &(struct quota){}) != OK &&
         table_count(context->txn, TABLE_QUOTAS) >= QUOTAS_MAX) {
         (void)outcome_fail(outcome, ERROR_DENIED, "the limit of %d quotas is reached", QUOTAS_MAX);
         return false;
@@ -422,7 +422,7 @@ bool quota_set(const struct command_context *context, struct bytes glob, struct 
 void apply_quota_put(const struct command_context *context, struct unpacker *body,
                      struct outcome *outcome)
 {
-    struct quota quota = {0};
+    struct quota quota = {};
     struct bytes glob;
 
     unpack_array_of(body, 3);

@@ -148,7 +148,7 @@ void catalog_count_replication(struct catalog_txn *txn, unsigned copies,
     struct placement placement;
     struct holder_group group;
 
-    *out = (struct replication_count){0};
+    *out = (struct replication_count){};
     catalog_placement(txn, &placement);
     HOLDER_GROUP_FOR_EACH (group, txn) {
         uint64_t at_stake = group.is_replaceable ? 0 : group.blobs;
@@ -186,7 +186,7 @@ void catalog_count_share(struct catalog_txn *txn, uint64_t member, unsigned copi
     struct placement placement;
     struct holder_group group;
 
-    *out = (struct member_share){.held = {0}};
+    *out = (struct member_share){.held = {}};
     catalog_placement_of(txn, member, &placement);
     HOLDER_GROUP_FOR_EACH (group, txn) {
         if (members_contain(group.holders, group.n_holders, member)) {

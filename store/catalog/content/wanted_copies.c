@@ -495,7 +495,7 @@ void apply_blob_copies(const struct command_context *context, struct unpacker *b
 {
     uint8_t packed[DIGEST_RAW_MAX + 1];
     struct catalog_txn *txn = context->txn;
-    struct digest digests[COPIES_RECOUNT_MAX], digest, cursor = {0};
+    struct digest digests[COPIES_RECOUNT_MAX], digest, cursor = {};
     struct blob_record blob;
     unsigned checked = 0;
     struct bytes value;

@@ -410,7 +410,7 @@ enum error catalog_restore_check(uint64_t index,
 {
     struct stream stream = {
         .source = source, .source_data = source_data, .why = why, .index = index};
-    struct table_key last = {0};
+    struct table_key last = {};
     struct block *block = &stream.blocks[0];
     enum table table = TABLE_N;
     bool is_last = false;

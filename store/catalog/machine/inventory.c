@@ -13,7 +13,7 @@
 
 void inventory_list(struct catalog_txn *txn, inventory_visit visit, void *data)
 {
-    const struct digest start = {0};
+    const struct digest start = {};
     struct blob_record blob;
     struct digest digest;
 

@@ -127,7 +127,7 @@ void catalog_mirror_state(struct catalog_txn *txn, struct bytes mirror, struct m
     struct unpacker in;
     struct bytes value;
 
-    *out = (struct mirror_state){0};
+    *out = (struct mirror_state){};
     if (mirror.size == 0 || mirror.size > MIRROR_NAME_MAX ||
         table_get(txn, TABLE_MIRROR_STATES, mirror, &value) != OK) {
         return;

@@ -118,7 +118,7 @@ void fence_begin(struct catalog_txn *txn, struct bytes cluster, uint64_t founder
     struct fence_record fence;
 
     if (!catalog_fence(txn, &fence)) {
-        fence = (struct fence_record){0};
+        fence = (struct fence_record){};
     }
     fence.cluster = cluster;
     fence.notice = notice;

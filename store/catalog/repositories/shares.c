@@ -116,7 +116,7 @@ bool share_count(struct catalog_txn *txn, struct bytes repository, struct bytes 
         if (!count_table(&count, tables[place->part], &place->after)) {
             return false;
         }
-        place->after = (struct digest){0};
+        place->after = (struct digest){};
     }
     return true;
 }

@@ -296,7 +296,7 @@ static void take_migrated(const struct command_context *context, struct unpacker
                           const struct digest *digest, struct bytes scanner,
                           struct outcome *outcome)
 {
-    struct digest seen, details, names = {0};
+    struct digest seen, details, names = {};
     struct kept_result moved = {.time_ms = 0};
     struct scan_record row;
 
@@ -357,7 +357,7 @@ static void take_failure(const struct command_context *context, struct unpacker 
     scan_failure_unpack(body, &row.failure);
     row.failure.time_ms = context->stamp_ms;
     row.has_failure = true;
-    row.offered_list = (struct digest){0};
+    row.offered_list = (struct digest){};
     if (body_check(body, outcome) && database_check(context, row.failure.database_ms, outcome)) {
         scan_row_write(context->txn, &row);
     }

@@ -151,7 +151,7 @@ static struct table_key pulls_key(struct bytes repository)
 
 struct repository_pulls catalog_repository_pulls(struct catalog_txn *txn, struct bytes repository)
 {
-    struct repository_pulls pulls = {0};
+    struct repository_pulls pulls = {};
     struct table_key key;
     struct unpacker in;
     struct bytes value;

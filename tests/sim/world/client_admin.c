@@ -107,7 +107,7 @@ static void build_level(struct operation *operation)
 
 static void build_pipeline(struct operation *operation)
 {
-    struct digest any = {0};
+    struct digest any = {};
 
     command_pipeline_put(&operation->command, &operation->id, ACTOR, bytes_of_string("shop"),
                          bytes_of_string(pipeline), &any);

@@ -102,7 +102,7 @@ void file_write(struct host *host, unsigned content, void (*cb)(void *data), voi
 
 void files_wipe(struct host *host)
 {
-    host->files = (struct files){0};
+    host->files = (struct files){};
 }
 
 /* --- copying ---------------------------------------------------------------------------------- */

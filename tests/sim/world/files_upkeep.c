@@ -332,8 +332,8 @@ static void turn(void *data, uint64_t life)
     }
     if (files->life != life) {
         files->life = life;
-        files->cursor = (struct drop){0};
-        files->graces = (struct grace_watch){0};
+        files->cursor = (struct drop){};
+        files->graces = (struct grace_watch){};
         files->is_proposing = false;
     }
     catalog_read(host->catalog, &txn);

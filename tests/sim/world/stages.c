@@ -50,7 +50,7 @@ static void build_pipeline(struct buffer *out, const struct command_id *id)
              "{%s\"stages\":[{\"name\":\"in\",\"repos\":\"in/*\",\"write\":\"open\"},"
              "{\"name\":\"out\",\"repos\":\"%s\",\"write\":\"promotion-only\",\"from\":\"in\"}]}",
              one_in(3) ? "\"changes\":{\"users\":[\"alice\"],\"min\":1}," : "", pattern);
-    command_pipeline_put(out, id, ACTOR, PIPELINE, bytes_of_string(document), &(struct digest){0});
+    command_pipeline_put(out, id, ACTOR, PIPELINE, bytes_of_string(document), &(struct digest){});
 }
 
 /* A change that bundles can carry, too. */
@@ -110,7 +110,7 @@ static void build_alias(struct operation *operation, struct catalog_txn *txn)
         command_alias_delete(&operation->command, &operation->id, ACTOR, name);
     } else if (catalog_repository_exists(txn, name) == OK && one_in(4)) {
         command_repository_delete(&operation->command, &operation->id, ACTOR, name,
-                                  &(struct digest){0});
+                                  &(struct digest){});
     } else if (catalog_repository_exists(txn, name) == OK) {
         snprintf(to, sizeof to, "away/%llu", (unsigned long long)operation->value);
         command_repository_rename(&operation->command, &operation->id, ACTOR, name,

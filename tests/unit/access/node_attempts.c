@@ -66,7 +66,7 @@ static void test_attempts__others_do_not_wait(void **state)
     /* Whoever shares less with the guesses is served first. */
     assert_true(attempts_load(attempts, &alice, 1000) > attempts_load(attempts, &bob, 1000));
     assert_true(attempts_load(attempts, &bob, 1000) > 0);
-    assert_int_equal(attempts_load(attempts, &(struct attempt_origin){{0}, 1, 2}, 1000), 0);
+    assert_int_equal(attempts_load(attempts, &(struct attempt_origin){{}, 1, 2}, 1000), 0);
     attempts_worked(attempts, alice.pair, 2000);
     assert_int_equal(attempts_wait_ms(attempts, alice.pair, 2000), 0);
     assert_true(attempts_is_known(attempts, alice.pair, 3000));

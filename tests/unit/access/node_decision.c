@@ -176,7 +176,7 @@ static bool is_member(unsigned user, unsigned group)
 
 static bool expect(unsigned user, unsigned action, const char *place)
 {
-    struct expected all = {0}, public = {0};
+    struct expected all = {}, public = {};
 
     add(&all, &users[user], place);
     for (unsigned i = 0; i < GROUPS; i++) {

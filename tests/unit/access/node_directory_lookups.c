@@ -667,7 +667,7 @@ static void test_directories__each_have_their_own_connections_and_counts(void **
 {
     struct fixture *fixture = *state;
     struct question question;
-    uint64_t searches[2] = {0};
+    uint64_t searches[2] = {};
 
     ldap_put_directory(fixture->node, "lab", NULL, fixture->second, NULL);
     LDAP_LOAD(fixture->second, ROOT_OPENLDAP, PERSON("ben"));

@@ -328,7 +328,7 @@ static void test_failed_attempts__a_login_ends_several_votes_for_good(void **sta
 /* states has a letter for each vote from 1 on: 'o' is open, 'u' unanswered, and 'r' refused. */
 static struct guess_tally tally_of(const char *states, uint64_t left_ms)
 {
-    struct guess_tally tally = {0};
+    struct guess_tally tally = {};
 
     for (size_t i = 0; states[i] != '\0'; i++) {
         enum attempt_state state = states[i] == 'o'   ? ATTEMPT_OPEN
@@ -371,7 +371,7 @@ static void test_guess_tally__decides_by_the_share_of_the_members_that_are_there
 static void test_guess_tally__merges_to_the_later_state_of_each_vote(void **state)
 {
     const struct guess_tally other = tally_of("oru", 1000), expected = tally_of("uru", 9000);
-    struct guess_tally tally = tally_of("uo", 9000), empty = {0};
+    struct guess_tally tally = tally_of("uo", 9000), empty = {};
 
     (void)state;
     guess_tally_merge(&tally, &other);

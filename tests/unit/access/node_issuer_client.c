@@ -170,7 +170,7 @@ static void test_client__tries_each_way_to_send_its_secret(void **state)
     struct small_reply replies[] = {
         {.request = "POST /token", .status = "200 OK", .body = "{}"},
         {.request = "POST /token", .status = "401 No", .body = "{\"error\":\"invalid_client\"}"},
-        {0}};
+        {}};
     struct small_server server;
 
     small_server_open(&server, &fixture->worker.loop, replies);
@@ -202,7 +202,7 @@ static void test_client__reports_the_first_refusal_of_its_secret(void **state)
     static const struct small_reply replies[] = {
         {"POST /token", BY_HEADER, "401 No", "{\"error\":\"invalid_client\"}", 0},
         {"POST /token", NULL, "400 No", "{\"error\":\"invalid_request\"}", 0},
-        {0}};
+        {}};
     struct access_fixture *fixture = *state;
     struct issuer_client client;
     struct small_server server;
@@ -229,7 +229,7 @@ static void test_client__uses_only_the_document_of_its_own_issuer(void **state)
                 {"503 Later", "", ERROR_UNAVAILABLE}};
     struct access_fixture *fixture = *state;
     char url[64], document[128];
-    struct small_reply replies[] = {{.request = "GET /.well-known/", .body = document}, {0}};
+    struct small_reply replies[] = {{.request = "GET /.well-known/", .body = document}, {}};
     struct small_server server;
 
     small_server_open(&server, &fixture->worker.loop, replies);

@@ -116,7 +116,7 @@ static int setup(void **state)
 static void test_lockout_guard__all_nodes_at_once_let_no_more_through(void **state)
 {
     struct login logins[NODES][AT_ONCE];
-    unsigned n[GUESS_TOO_MANY + 1] = {0};
+    unsigned n[GUESS_TOO_MANY + 1] = {};
     uint64_t begun_ms = clock_monotonic_ms();
     bool has_heard_all;
 
@@ -299,7 +299,7 @@ static void test_lockout_guard__a_member_counts_each_guess_that_it_agrees_to(voi
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct guess_tally tally = {0};
+        struct guess_tally tally = {};
         uint64_t retry_ms;
 
         if (lockout_guard_answer(guard, bytes_of_string(rows[i].guess),

@@ -31,7 +31,7 @@ static void test_only__tags_and_digests(void **state)
     };
     static const char *const wrong[] = {"app:", "app@", "app@sha256:12", ("*@" DIGEST),
                                         "host:5000/app"};
-    const struct cli_list none = {0};
+    const struct cli_list none = {};
     struct names names;
     struct reason why;
 

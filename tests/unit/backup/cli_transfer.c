@@ -59,7 +59,7 @@ static void test_names__what_is_no_rule_or_no_name(void **state)
                                         "A/*=b", "a=B",   "a=../b",    "a/*=/b/*",  "a/**/b/*=c",
                                         "a=",    "a=b=c", "a/*=b c/*", "a/*=b/**/*"};
     static const char *const sources[] = {"", "Team/App", "a/../b", "/a", "a//b", "a b"};
-    const struct cli_list none = {0};
+    const struct cli_list none = {};
     char name[NAME_MAX_SIZE + 1], longest[NAME_MAX_SIZE + 2];
     struct names names;
     struct reason why;
@@ -101,7 +101,7 @@ static void test_plan__refuses_two_names_that_become_one(void **state)
 {
     static const struct source_kind kind = {.repositories = list_some};
     struct source source = {.kind = &kind};
-    const struct cli_list none = {0}, map = {{"a/*=x/*", "b/*=x/*"}, 2};
+    const struct cli_list none = {}, map = {{"a/*=x/*", "b/*=x/*"}, 2};
     struct names names;
     struct reason why;
     struct plan plan;

@@ -23,7 +23,7 @@ static const struct cli_option options[] = {
     CLI_OPTION("--text", given.text),
     CLI_OPTION("--list", given.list),
     CLI_OPTION("--flag", given.flag),
-    {0},
+    {},
 };
 
 static struct cli_args seen;
@@ -45,7 +45,7 @@ static int start(const struct cli_action *action, const char *line)
     while (rest != NULL) {
         argv[argc++] = strsep(&rest, " ");
     }
-    given = (struct options){0};
+    given = (struct options){};
     return cli_start(&(struct cli_command){.name = "command", .action = action}, argc, argv);
 }
 
@@ -94,7 +94,7 @@ static void test_cli_table_list__shows_missing_and_empty_values_as_described(voi
         {"NAME", "name", .absent = "?"},
         {"N", "n", cli_cell_number, .in = "state", .absent = "-"},
         {"TAGS", "tags", cli_cell_list, .blank = "none"},
-        {0},
+        {},
     };
     json_t *list = json_pack("[{s:s, s:{s:i}, s:[s, s]}, {s:s, s:{s:n}}, {}]", "name", "a\x1b",
                              "state", "n", 12, "tags", "x", "y", "name", "", "state", "n");

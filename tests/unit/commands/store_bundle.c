@@ -266,7 +266,7 @@ struct told {
 static void test_bundle__the_trail_has_each_change_once(void **state)
 {
     struct catalog_fixture fixture;
-    struct told told = {0};
+    struct told told = {};
     struct buffer commands[2];
     struct audit_record record;
     struct catalog_txn txn;

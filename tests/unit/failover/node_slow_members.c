@@ -5,7 +5,7 @@
 
 static void test_slow__is_known_for_a_while(void **state)
 {
-    struct slow_members slow = {0};
+    struct slow_members slow = {};
 
     (void)state;
     assert_true(slow_members_rate(&slow, 7, 1000) == UINT64_MAX);
@@ -21,7 +21,7 @@ static void test_slow__is_known_for_a_while(void **state)
 
 static void test_slow__the_oldest_makes_room(void **state)
 {
-    struct slow_members slow = {0};
+    struct slow_members slow = {};
 
     (void)state;
     for (uint64_t member = 1; member <= MEMBERS_MAX + 1; member++) {

@@ -40,7 +40,7 @@ static const char *gate_says(struct catalog_fixture *fixture, const char *member
     assert_int_equal(put_gate(fixture, members), OK);
     (void)fixture_image(fixture, WEB, name, name);
     catalog_read(fixture->catalog, &txn);
-    BLOB_FOR_EACH (digest, blob, &txn, &(struct digest){0}) {
+    BLOB_FOR_EACH (digest, blob, &txn, &(struct digest){}) {
         if (blob.created_ms > since_ms && n < 3) {
             lacking[n++] = digest;
         }

@@ -27,7 +27,7 @@ static void test_slow_disk__a_new_leader_stays(void **state)
 {
     struct consensus *leader;
     struct cluster cluster;
-    struct ask ask = {0};
+    struct ask ask = {};
 
     (void)state;
     cluster_open(&cluster);
@@ -47,7 +47,7 @@ static void test_slow_disk__two_long_waits_are_enough(void **state)
 {
     struct consensus *leader;
     struct cluster cluster;
-    struct ask ask = {0};
+    struct ask ask = {};
 
     (void)state;
     cluster_open(&cluster);

@@ -30,7 +30,7 @@ static void count_wanted(void *data, const struct scan_wanted *wanted)
 static struct pass run_pass(struct catalog_fixture *fixture, struct scan_wishes *wishes,
                             uint64_t *cursor)
 {
-    struct pass pass = {0};
+    struct pass pass = {};
     struct catalog_txn txn;
 
     if (!catalog_changes(fixture->catalog, cursor, note_change, wishes)) {
@@ -64,7 +64,7 @@ static struct digest request(struct catalog_fixture *fixture, unsigned number)
 static void test_pass__reads_the_changed_and_the_waiting(void **state)
 {
     struct catalog_fixture *fixture = *state;
-    struct scan_wishes wishes = {0};
+    struct scan_wishes wishes = {};
     uint64_t cursor = 0;
     struct pass pass;
 

@@ -63,7 +63,7 @@ static void expect_rows(const struct row *rows, size_t n, unsigned level)
 {
     for (size_t i = 0; i < 2 * n; i++) {
         const struct row *row = &rows[i / 2];
-        struct digest first = {0};
+        struct digest first = {};
         struct gate_outcome outcome = decide(row, level, i % 2 == 1, &first);
 
         if (row->cause == NULL) {
@@ -235,7 +235,7 @@ static void test_stale_root__blocks_what_its_statements_may_replace(void **state
          {{INDEX, {STALE(SLSA)}}, {INDEX, {SIGNED("ci", "")}}}},
     };
     struct row below = rows[0];
-    struct digest first = {0};
+    struct digest first = {};
 
     (void)state;
     expect_rows(rows, sizeof rows / sizeof rows[0], LEVEL_11);
@@ -251,7 +251,7 @@ static void test_cause__does_not_hide_evidence_against_an_image(void **state)
                                    "",
                                    "",
                                    {{FIRST, {SIGNED("ci", SLSA)}}, {INDEX, {REJECTED(SLSA)}}}};
-    struct digest first = {0};
+    struct digest first = {};
 
     (void)state;
     for (int i = 0; i < 2; i++) {
@@ -273,7 +273,7 @@ static void test_cause__is_that_of_earlier_versions_below_level_11(void **state)
          "nobody signed it",
          {{INDEX, {UNSIGNED(SLSA)}}, {INDEX, {REJECTED(SLSA)}}}},
     };
-    struct digest first = {0};
+    struct digest first = {};
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {

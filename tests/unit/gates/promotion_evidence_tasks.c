@@ -358,7 +358,7 @@ static void test_record__of_a_check_must_be_well_formed(void **state)
         {"the first state", WEB, "e2e", STATUS_PENDING, 0, OK},
         {"the last state and the longest lifetime", WEB, "e2e", STATUS_ERROR, UINT64_MAX / 2, OK},
     };
-    const struct digest image = fixture_image(*state, WEB, "web", "1.0"), none = {0};
+    const struct digest image = fixture_image(*state, WEB, "web", "1.0"), none = {};
     json_t *details;
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {

@@ -264,7 +264,7 @@ static void test_status__believes_who_is_named(void **state)
 /* Nor does a new account take over what another one reported under its name. */
 static void test_status__a_removed_reporter_passes_nothing(void **state)
 {
-    struct catalog_fixture *fixture = *state, old = {0};
+    struct catalog_fixture *fixture = *state, old = {};
     struct digest image = digest_of_text("one");
     static const char contexts[] =
         "\"contexts\":[{\"name\":\"e2e\",\"reporters\":[\"ci\",\"qa\",\"anonymous\"]}]";
@@ -313,7 +313,7 @@ static char *gates_of_a_warning(struct catalog_fixture *fixture)
 /* Commits store the texts: members of the first release write other ones. */
 static void test_status__texts_are_those_of_the_level(void **state)
 {
-    struct catalog_fixture *fixture = *state, old = {0};
+    struct catalog_fixture *fixture = *state, old = {};
     struct digest image = digest_of_text("one");
     char digest[DIGEST_TEXT_MAX];
     char *gates;
@@ -479,7 +479,7 @@ static void test_gates__times_with_an_offset_wait_for_every_member(void **state)
         "{\"name\":\"prod\",\"repos\":\"prod/shop/*\",\"write\":\"promotion-only\","
         "\"from\":\"dev\",\"gates\":[{\"id\":\"open\",\"type\":\"window\",\"allow\":["
         "{\"since\":\"2026-12-24T18:00:00%s\",\"until\":\"2026-12-25T18:00:00Z\"}]}]}]}";
-    struct catalog_fixture old = {0};
+    struct catalog_fixture old = {};
     char text[sizeof document + 16];
 
     snprintf(text, sizeof text, document, "+01:00");

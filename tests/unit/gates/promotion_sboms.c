@@ -228,7 +228,7 @@ static void test_sbom__that_nobody_signed_has_no_signer(void **state)
     assert_int_equal(fixture.facts.n_facts, 1);
     assert_int_equal(fixture.facts.facts[0].signer_kind, SIGNER_NONE);
     assert_false(evidence_fact_matches(&fixture.facts.facts[0], &by_anybody));
-    assert_int_equal(evidence_count_signers(fixture.facts.facts, 1, &(struct evidence_filter){0}),
+    assert_int_equal(evidence_count_signers(fixture.facts.facts, 1, &(struct evidence_filter){}),
                      0);
     evidence_teardown(&fixture);
     EVP_PKEY_free(key);

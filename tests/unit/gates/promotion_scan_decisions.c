@@ -326,7 +326,7 @@ enum change {
 static struct gate_outcome outcome_after(enum change change)
 {
     struct catalog_fixture catalog, *fixture = &catalog;
-    struct digest image, findings = {0};
+    struct digest image, findings = {};
     struct gate_outcome outcome;
 
     shop_open(fixture);

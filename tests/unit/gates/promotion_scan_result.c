@@ -310,7 +310,7 @@ static void test_scan_result__the_lists_of_packages_are_optional_and_limited(voi
     struct scan_reduced result;
 
     (void)state;
-    run.packages = (struct digest){0};
+    run.packages = (struct digest){};
     assert_int_equal(reduce(run, OF_TRIVY(ONE), &result), OK);
     assert_int_equal(result.packages.algorithm, 0);
     assert_true(bytes_equal_string(result.installed, SCAN_INSTALLED_CUT));
@@ -430,7 +430,7 @@ static void test_signature__needs_a_whole_key_and_a_whole_signature(void **state
 {
     const struct bytes message = BYTES_LITERAL("message");
     uint8_t private_key[SIGNATURE_KEY_SIZE], public_key[SIGNATURE_KEY_SIZE];
-    uint8_t read[SIGNATURE_KEY_SIZE] = {0}, raw[SIGNATURE_SIZE];
+    uint8_t read[SIGNATURE_KEY_SIZE] = {}, raw[SIGNATURE_SIZE];
     const struct bytes key = bytes_of(read, sizeof read), signature = bytes_of(raw, sizeof raw);
     struct buffer pem;
 

@@ -249,7 +249,7 @@ static void test_details__are_shared_only_within_one_signature(void **state)
     for (size_t i = 0; i < COUNT(rows); i++) {
         facts[i] = fact_of(&fixture, &image, &evidence, PREDICATE_TEST_RESULT);
         facts[i].statement = rows[i].statement != NULL ? digest_of_text(rows[i].statement)
-                                                       : (struct digest){0};
+                                                       : (struct digest){};
         facts[i].key = digest_of_text(rows[i].key);
         facts[i].details = text_of(rows[i].details);
     }

@@ -31,7 +31,7 @@ static void record(struct catalog_fixture *fixture, struct evidence_facts *facts
 {
     struct digest image = query_push(fixture, (struct query_manifest){"web", .tag = "1.0"});
     struct finding_record record = {
-        text_of("shop"), evidence_trust(fixture), image, {0}, facts, level};
+        text_of("shop"), evidence_trust(fixture), image, {}, facts, level};
     struct buffer command;
     struct command_id id;
 

@@ -182,18 +182,18 @@ static void quarantine_elsewhere(struct catalog_fixture *fixture, const struct t
 
 static void freeze(struct catalog_fixture *fixture, const struct trial_image *image)
 {
-    put_hold(fixture, HOLD_FREEZE, image->target, &(struct digest){0});
+    put_hold(fixture, HOLD_FREEZE, image->target, &(struct digest){});
 }
 
 static void freeze_source(struct catalog_fixture *fixture, const struct trial_image *image)
 {
-    put_hold(fixture, HOLD_FREEZE, image->source, &(struct digest){0});
+    put_hold(fixture, HOLD_FREEZE, image->source, &(struct digest){});
 }
 
 static void freeze_elsewhere(struct catalog_fixture *fixture, const struct trial_image *image)
 {
     (void)image;
-    put_hold(fixture, HOLD_FREEZE, "prod/shop/other", &(struct digest){0});
+    put_hold(fixture, HOLD_FREEZE, "prod/shop/other", &(struct digest){});
 }
 
 /* Promotes one item into prod, or withdraws it. */

@@ -231,7 +231,7 @@ static void test_webhook__an_answer_needs_a_known_state_and_a_plan(void **state)
     assert_int_equal(answer(fixture, "a", (enum webhook_answer_state)0), ERROR_INVALID);
     assert_int_equal(answer(fixture, "a", (enum webhook_answer_state)(WEBHOOK_FAILED + 1)),
                      ERROR_INVALID);
-    assert_int_equal(answer_about(fixture, "a", (struct digest){0}, WEBHOOK_APPROVED, text_of("")),
+    assert_int_equal(answer_about(fixture, "a", (struct digest){}, WEBHOOK_APPROVED, text_of("")),
                      ERROR_INVALID);
     assert_calls(fixture, "a");
 }

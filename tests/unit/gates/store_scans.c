@@ -293,7 +293,7 @@ static void test_row__is_only_for_images_that_the_scanner_covers(void **state)
                                     fixture_image(&fixture, WEB, "chart", "1"),
                                     digest_of_text("layer"),
                                     digest_of_text("unknown"),
-                                    {0}};
+                                    {}};
 
     (void)state;
     assert_int_equal(APPLY(command_cache_put, text_of("dev/cache"), 1000), OK);
@@ -323,7 +323,7 @@ static void test_row__ends_with_the_last_manifest(void **state)
     assert_int_equal(
         APPLY(command_repository_rename, text_of(OTHER), text_of("dev/new"), 0, &holds), OK);
     assert_string_equal(row_of(&trivy, &web), "clean 1.0 10, ");
-    assert_int_equal(APPLY(command_repository_delete, text_of("dev/new"), &(struct digest){0}), OK);
+    assert_int_equal(APPLY(command_repository_delete, text_of("dev/new"), &(struct digest){}), OK);
     assert_int_equal(count(TABLE_SCANS), 0);
     assert_false(outlasts_collection("list"));
     assert_false(outlasts_collection("offered"));

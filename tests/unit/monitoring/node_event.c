@@ -125,7 +125,7 @@ static void test_event__a_renaming_matches_both_names(void **state)
     (void)fixture_image(fixture, "old/web", "a", "1");
     start = last_event(fixture);
     command_repository_rename(&command, &id, text_of("admin"), text_of("old/web"),
-                              text_of("new/web"), 0, &(struct digest){0});
+                              text_of("new/web"), 0, &(struct digest){});
     assert_int_equal(fixture_apply(fixture, &command), OK);
     expect(fixture, start, NULL, "old/*", "repository.renamed old/web;");
     expect(fixture, start, NULL, "new/*", "repository.renamed old/web;");

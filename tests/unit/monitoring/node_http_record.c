@@ -45,7 +45,7 @@ static const struct route routes[] = {
     ROUTE(HTTP_PUT_, "/echo", ACCESS_PUBLIC, echo),
     ROUTE(HTTP_GET_, "/refuse", ACCESS_PUBLIC, refuse),
     ROUTE(HTTP_GET_, "/short", ACCESS_PUBLIC, short_of),
-    {0},
+    {},
 };
 
 /* The only request with this id. The server runs on: it may note it a moment after the answer. */

@@ -32,7 +32,7 @@ static uint64_t pulls_of(struct catalog_fixture *fixture, const char *repository
 
 static void test_pulls__follow_their_repository(void **state)
 {
-    struct catalog_fixture fixture = {0};
+    struct catalog_fixture fixture = {};
     struct buffer command = fixture_command();
     struct command_id id;
 
@@ -59,7 +59,7 @@ static void test_pulls__follow_their_repository(void **state)
 
 static void test_periods__old_ones_go_and_a_level_lasts(void **state)
 {
-    struct catalog_fixture fixture = {0};
+    struct catalog_fixture fixture = {};
     struct catalog_txn txn;
     uint64_t bytes = 0, hour;
 

@@ -91,7 +91,7 @@ static void lead_one_term(struct history *history, size_t at, uint64_t term)
 
 static void make_history(struct history *history)
 {
-    *history = (struct history){0};
+    *history = (struct history){};
     for (uint64_t term = 1, last = 1 + draw(TERM_MAX); term <= last; term++) {
         size_t at = draw(3);
 
@@ -128,7 +128,7 @@ static void test_survey__no_acknowledged_entry_within_reach_is_given_up(void **s
 
     (void)state;
     for (unsigned round = 0; round < SEEDS_OF(20000u); round++) {
-        struct member_call calls[N_LOGS] = {0};
+        struct member_call calls[N_LOGS] = {};
         const struct member_call *newer;
         const struct model_log *own, *chosen;
         struct history history;
@@ -231,7 +231,7 @@ static void test_survey__the_refusal_has_a_command_that_can_be_pasted(void **sta
         struct member_call newer = member("node-3", cases[i].answer);
         struct reason text, why;
 
-        survey_describe_newer(&newer, "node-4", &(struct log_end){0}, cases[i].before, &text);
+        survey_describe_newer(&newer, "node-4", &(struct log_end){}, cases[i].before, &text);
         assert_int_equal(survey_refuse_newer(&text, &why), ERROR_CONFLICT);
         assert_non_null(strstr(why.text, cases[i].command));
         assert_non_null(strstr(why.text, "use --force"));
@@ -334,7 +334,7 @@ static void test_survey__the_last_change_by_a_client_decides_before_the_term(voi
 
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct member_call calls[3] = {0}; /* The third does not answer. */
+        struct member_call calls[3] = {}; /* The third does not answer. */
         const struct member_call *found;
 
         for (size_t k = 0; k < 2; k++) {

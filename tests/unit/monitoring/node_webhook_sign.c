@@ -29,7 +29,7 @@ static enum error read_saved(const char *content, size_t size, struct webhook_se
                              struct reason *why)
 {
     char path[100];
-    struct file_copy copy = {0};
+    struct file_copy copy = {};
     enum error error;
     FILE *file;
 

@@ -54,7 +54,7 @@ static void make(struct fixture *fixture, struct cluster_init *init, const char 
 {
     struct node_identity *identity = &init->files.identity;
 
-    *init = (struct cluster_init){0};
+    *init = (struct cluster_init){};
     cluster_files_init(&init->files);
     snprintf(init->files.directory, sizeof init->files.directory, "%s", directory);
     snprintf(identity->name, sizeof identity->name, "node-1");
@@ -112,7 +112,7 @@ static void test_init__leaves_what_is_there_alone(void **state)
     assert_int_equal(durable_write(fixture->root, "notes.txt", 0600, BYTES_LITERAL("x"), NULL), OK);
     for (int i = 0; i < 2; i++) {
         struct node_identity identity = first.files.identity;
-        second = (struct cluster_init){0};
+        second = (struct cluster_init){};
         cluster_files_init(&second.files);
         second.files.identity = identity;
         snprintf(second.files.directory, sizeof second.files.directory, "%s",

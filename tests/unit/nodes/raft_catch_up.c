@@ -62,7 +62,7 @@ static void write_entries(struct node *leader, uint64_t first, size_t n, size_t 
     uint64_t *command = memory_zero(size);
 
     for (command[0] = first; command[0] < first + n; command[0]++) {
-        struct ask ask = {0};
+        struct ask ask = {};
 
         consensus_propose(leader->consensus, &ask.proposal, bytes_of(command, size), WAIT_MS,
                           proposed);

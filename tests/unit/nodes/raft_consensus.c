@@ -143,7 +143,7 @@ static void test_consensus__another_process_or_cluster_is_refused(void **state)
 {
     struct cluster cluster;
     struct node *node;
-    struct consensus_options options = {0};
+    struct consensus_options options = {};
     struct consensus *other;
     struct reason why;
     char address[32];

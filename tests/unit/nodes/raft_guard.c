@@ -231,7 +231,7 @@ static void test_guard__a_barrier_holds_no_old_memory(void **state)
     assert_true(raft_fixture_step_until_state_is(&cluster.fixture, 0, RAFT_LEADER, 8000));
     log = &server(&cluster, 0)->log;
     assert_int_equal(log->entries[1].type, RAFT_BARRIER);
-    assert_memory_equal(log->entries[1].buf.base, (char[8]){0}, 8);
+    assert_memory_equal(log->entries[1].buf.base, (char[8]){}, 8);
     cluster_close(&cluster);
     raft_heap_set_default();
 }

@@ -167,7 +167,7 @@ static void test_lives__a_new_leader_heeds_no_member_list_of_before_its_term(voi
 {
     struct cluster cluster;
     struct consensus_status status;
-    struct member members[2] = {0};
+    struct member members[2] = {};
     struct node *leader;
     struct reason why;
 
@@ -200,7 +200,7 @@ static void test_reads__a_question_confirms_only_its_own_term(void **state)
     struct consensus *leader;
     struct peer_message question = {.number = 1};
     uint64_t follower;
-    struct ask ask = {0};
+    struct ask ask = {};
 
     (void)state;
     cluster_open(&cluster);
@@ -232,7 +232,7 @@ static void test_reads__all_are_asked_when_the_quickest_is_silent(void **state)
 {
     struct cluster cluster;
     struct node *leader;
-    struct ask read = {0};
+    struct ask read = {};
 
     (void)state;
     cluster_open(&cluster);

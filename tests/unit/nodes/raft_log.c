@@ -16,7 +16,7 @@
 
 static struct segment_header layout(const struct fixture *f)
 {
-    struct segment_header header = {0};
+    struct segment_header header = {};
 
     segment_layout(f->entry_max, f->segment_size, &header);
     return header;
@@ -274,7 +274,7 @@ static void flip_all(struct fixture *f, const char *name, uint64_t from, uint64_
 
 static void test_log__one_flipped_bit_anywhere(void **state)
 {
-    struct damage_count middle = {0}, tail = {0}, slots = {0}, head = {0};
+    struct damage_count middle = {}, tail = {}, slots = {}, head = {};
     struct segment_header header;
     uint64_t last = 0, end;
     struct fixture f;
@@ -304,7 +304,7 @@ static void test_log__one_flipped_bit_anywhere(void **state)
 
 static void test_log__flipped_bits_in_closed_segments(void **state)
 {
-    struct damage_count count = {0};
+    struct damage_count count = {};
     struct segment_header header;
     struct fixture f;
 
@@ -321,7 +321,7 @@ static void test_log__flipped_bits_in_closed_segments(void **state)
     fixture_keep(&f, "whole");
     flip_all(&f, "log/segment-0000000000000002", 0, SEGMENT_HEADER_SIZE, 13, 750, &count);
     assert_true(count.refused > 0);
-    count = (struct damage_count){0};
+    count = (struct damage_count){};
     flip_all(&f, "log/segment-0000000000000002", segment_body_offset(&header),
              header.file_size - 12000, 2111, 750, &count);
     assert_int_equal(count.repaired, 0);

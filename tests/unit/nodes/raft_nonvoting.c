@@ -113,7 +113,7 @@ static void test_nonvoting__a_read_does_not_wait_for_a_former_voter(void **state
 {
     struct cluster cluster;
     struct node *leader;
-    struct ask ask = {0};
+    struct ask ask = {};
 
     (void)state;
     form(&cluster, 2, 003);
@@ -121,7 +121,7 @@ static void test_nonvoting__a_read_does_not_wait_for_a_former_voter(void **state
     assert_int_equal(propose(leader, &ask, 1, WAIT_MS), OK);
     cluster_slow_down(&cluster);
     member_stop(follower_of(&cluster));
-    ask = (struct ask){0};
+    ask = (struct ask){};
     consensus_read_index(leader->consensus, &ask.read, WAIT_MS / 4, read_done);
     assert_false(cluster_wait(&cluster, ask_is_done, &ask, 50));
     assert_true(want_voters(&cluster, 1u << (leader->id - 1), WAIT_MS));

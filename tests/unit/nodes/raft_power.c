@@ -345,7 +345,7 @@ static void each_call(enum fault kind, unsigned step)
     bool was_reached = true;
 
     while (was_reached) {
-        struct told told = {0};
+        struct told told = {};
 
         storage_fixture_init(&f);
         f.segment_size = 4096;

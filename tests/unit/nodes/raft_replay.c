@@ -64,7 +64,7 @@ static bool all_have_applied(void *data)
 static void test_replay__a_follower_goes_on_meanwhile(void **state)
 {
     struct cluster cluster;
-    struct watch watch = {&cluster, {0}, {0}};
+    struct watch watch = {&cluster, {}, {}};
     struct node *follower;
 
     (void)state;
@@ -82,7 +82,7 @@ static void test_replay__a_follower_goes_on_meanwhile(void **state)
 static void test_replay__a_leader_goes_on_meanwhile(void **state)
 {
     struct cluster cluster;
-    struct watch watch = {&cluster, {0}, {0}};
+    struct watch watch = {&cluster, {}, {}};
     struct ask ask;
 
     (void)state;
@@ -172,7 +172,7 @@ static void test_replay__the_leaders_snapshot_ends_it(void **state)
 
 static void test_replay__entries_that_wait_cannot_be_replaced(void **state)
 {
-    struct raft_entry own[] = {{.term = 1}, {.term = 1}, {.term = 1}, {.term = 1}, {0}};
+    struct raft_entry own[] = {{.term = 1}, {.term = 1}, {.term = 1}, {.term = 1}, {}};
     struct raft_entry sent[] = {{.term = 1}, {.term = 2}};
     struct raft_append_entries request = {
         .term = 2, .prev_log_index = 1, .prev_log_term = 1, .entries = sent, .n_entries = 2};

@@ -96,7 +96,7 @@ static void test_salvage__damage_ends_it_and_what_follows_is_for_newer_states(vo
 static void test_salvage__entries_before_the_damage_of_a_segment_count(void **state)
 {
     struct log_salvaged out;
-    struct segment_header header = {0};
+    struct segment_header header = {};
     struct fixture f;
 
     (void)state;

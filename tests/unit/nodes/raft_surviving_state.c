@@ -75,7 +75,7 @@ static enum error read_further(const struct node *node, struct counter *counter,
                                                     .uncommitted = uncommitted,
                                                     .data = seen};
 
-    *seen = (struct seen){0};
+    *seen = (struct seen){};
     return surviving_state_apply(&options, surviving, NULL);
 }
 
@@ -179,8 +179,8 @@ static void test_surviving_state__begin_with_the_snapshot(void **state)
 static void test_surviving_state__damage_is_told_and_what_is_before_it_kept(void **state)
 {
     struct counter *counter = memory_zero(sizeof *counter);
-    struct segment_header header = {0};
-    uint8_t zeros[64] = {0};
+    struct segment_header header = {};
+    uint8_t zeros[64] = {};
     struct commit_mark mark;
     struct surviving_state surviving;
     struct cluster cluster;

@@ -272,7 +272,7 @@ static void test_recovery__is_refused_without_a_cluster_and_to_former_members(vo
 static uint64_t copy_and_open(const struct catalog_fixture *fixture, char hash[65])
 {
     char directory[] = "/tmp/caisson-copy-XXXXXX";
-    struct catalog_fixture copy = {0};
+    struct catalog_fixture copy = {};
     uint64_t index;
 
     assert_non_null(mkdtemp(directory));

@@ -212,7 +212,7 @@ static uint64_t count_unfiled(struct catalog *catalog)
 
     buffer_init(&content, UNFILED_SIZE_MAX);
     catalog_read(catalog, &txn);
-    BLOB_FOR_EACH (digest, blob, &txn, &(struct digest){0}) {
+    BLOB_FOR_EACH (digest, blob, &txn, &(struct digest){}) {
         assert_int_equal(catalog_unfiled_read(&txn, &digest, &content), blob.is_unfiled);
         n += blob.is_unfiled;
     }
@@ -297,7 +297,7 @@ static void test_fuzz__derived_tables_agree(void **state)
         grouped_bytes += group.bytes;
     }
     assert_int_equal(grouped, table_count(&txn, TABLE_BLOBS));
-    BLOB_FOR_EACH (digest, blob, &txn, &(struct digest){0}) {
+    BLOB_FOR_EACH (digest, blob, &txn, &(struct digest){}) {
         bytes += blob.size;
     }
     assert_int_equal(grouped_bytes, bytes);
@@ -481,7 +481,7 @@ static void test_snapshot__damage_is_refused(void **state)
 static void snapshot_of_table(const char *name, const char *hashed, struct stream *out)
 {
     const struct bytes key = BYTES_LITERAL("key"), value = BYTES_LITERAL("value");
-    uint64_t hash[4] = {0};
+    uint64_t hash[4] = {};
     struct buffer frames[4];
     char text[65];
 

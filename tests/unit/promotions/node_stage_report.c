@@ -30,7 +30,7 @@ static void report(struct catalog_fixture *fixture, const char *reporter,
 static json_t *release_of(struct catalog_fixture *fixture, const char *name)
 {
     struct promotion promotion = shop_load(fixture, name);
-    struct report_policy policy = {0};
+    struct report_policy policy = {};
     struct catalog_txn txn;
     json_t *release;
 

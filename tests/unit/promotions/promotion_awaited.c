@@ -189,7 +189,7 @@ static void test_awaited__before_a_window_opens(void **state)
 
 static void test_awaited__neither_with_older_members_nor_because_of_their_upgrade(void **state)
 {
-    struct catalog_fixture fixture = {0};
+    struct catalog_fixture fixture = {};
 
     (void)state;
     shop_open_at(&fixture, LEVEL_7 - 1);

@@ -26,8 +26,8 @@ static struct policy_result put(struct catalog_fixture *fixture, const char *act
 {
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
-    struct policy_result result = {0};
-    struct digest any = {0};
+    struct policy_result result = {};
+    struct digest any = {};
 
     command_pipeline_put(&command, &id, text_of(actor), text_of("shop"), text_of(document), &any);
     assert_int_equal(fixture_apply(fixture, &command), OK);

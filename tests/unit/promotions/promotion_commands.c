@@ -75,7 +75,7 @@ static void test_commit__stores_each_new_plan_even_for_the_same_reason(void **st
 
 static void test_commit__has_the_form_that_the_cluster_knows(void **state)
 {
-    const struct digest unchecked = {0};
+    const struct digest unchecked = {};
 
     (void)state;
     for (unsigned level = LEVEL_7; level <= LEVEL_8; level++) {

@@ -336,7 +336,7 @@ static void test_bypass__each_direct_write_is_refused(void **state)
 static void test_audit__each_decision_leaves_one_record(void **state)
 {
     struct catalog_fixture *fixture = *state;
-    size_t counts[5] = {0};
+    size_t counts[5] = {};
     struct audit_record record;
     struct catalog_txn txn;
 

@@ -185,7 +185,7 @@ static struct digest propose(struct catalog_fixture *fixture, const char *user, 
     shop_user(fixture, user, "**", ACTION_ADMIN);
     if (is_document) {
         command_pipeline_put(&command, &id, text_of(user), text_of("shop"),
-                             text_of(DOCUMENT("supersede-pending")), &(struct digest){0});
+                             text_of(DOCUMENT("supersede-pending")), &(struct digest){});
     } else {
         command_untagged_lifetime_put(&command, &id, text_of(user), text_of("prod/**"),
                                       24 * HOUR_MS);

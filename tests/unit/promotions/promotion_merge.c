@@ -154,7 +154,7 @@ static void name_an_ordinary_tag(struct conflict *conflict)
 
 static void leave_out_the_digest(struct conflict *conflict)
 {
-    conflict->put.digest = (struct digest){0};
+    conflict->put.digest = (struct digest){};
 }
 
 static void leave_out_the_copies(struct conflict *conflict)

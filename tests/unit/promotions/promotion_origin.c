@@ -137,7 +137,7 @@ static void test_gate__asks_each_part_of_an_index(void **state)
 
 static void test_gate__needs_an_issuer_and_the_level(void **state)
 {
-    struct catalog_fixture *fixture = *state, old = {0};
+    struct catalog_fixture *fixture = *state, old = {};
 
     assert_int_equal(shop_gate(fixture, "\"type\":\"origin\",\"repository\":\"org/web\""),
                      ERROR_INVALID);

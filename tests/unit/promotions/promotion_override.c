@@ -36,7 +36,7 @@ static void open_one(struct catalog_fixture *fixture, const char *name, const ch
 
 static void check_audit(struct catalog_fixture *fixture, size_t given, size_t refused, size_t used)
 {
-    size_t counts[3] = {0};
+    size_t counts[3] = {};
     struct audit_record record;
     struct catalog_txn txn;
 

@@ -43,7 +43,7 @@ static void add(struct request *request, const char *service, const struct item 
     snprintf(request->repositories[n], sizeof request->repositories[n], "%s/shop/%s", item->stage,
              service);
     added->source = text_of(request->repositories[n]);
-    added->root = item->image != NULL ? digest_of_text(item->image) : (struct digest){0};
+    added->root = item->image != NULL ? digest_of_text(item->image) : (struct digest){};
     added->tag = text_of(item->tag != NULL ? item->tag : "");
     added->keeps_release = item->keeps_release;
     for (size_t i = 0; i < COUNT(item->tags) && item->tags[i] != NULL; i++) {
@@ -463,7 +463,7 @@ static void test_automatic__an_index_is_planned_although_its_part_took_the_versi
 
 static void assert_expects(const struct promotion_tag *tag, const char *name, const char *image)
 {
-    const struct digest expected = image != NULL ? digest_of_text(image) : (struct digest){0};
+    const struct digest expected = image != NULL ? digest_of_text(image) : (struct digest){};
 
     assert_true(bytes_equal_string(tag->name, name));
     assert_true(digest_equal(&tag->expect, &expected));
@@ -814,9 +814,9 @@ static void test_candidate__another_image_makes_another_candidate(void **state)
     struct digest all[8], rest[8];
 
     assert_int_equal(put_candidate(*state, api, image_in("test/shop/web", "old")), OK);
-    assert_int_equal(list_candidates(*state, &(struct digest){0}, all), 3);
+    assert_int_equal(list_candidates(*state, &(struct digest){}, all), 3);
     assert_int_equal(put_candidate(*state, api, image_in("dev/shop/web", "next")), OK);
-    assert_int_equal(list_candidates(*state, &(struct digest){0}, all), 4);
+    assert_int_equal(list_candidates(*state, &(struct digest){}, all), 4);
     assert_int_equal(list_candidates(*state, &all[1], rest), 2);
     assert_true(digest_equal(&rest[0], &all[2]));
 }
@@ -836,7 +836,7 @@ static void test_candidate__every_image_must_exist_in_a_stage(void **state)
         {"the repository of a missing image", missing, ERROR_MANIFEST_UNKNOWN, "test/shop/web"},
         {"the digest of a missing image", missing, ERROR_MANIFEST_UNKNOWN, digest},
         {"outside of the pipeline", image_in("other/web", "old"), ERROR_INVALID, "other/web"},
-        {"without a digest", {text_of("dev/shop/web"), {0}}, ERROR_INVALID, ""},
+        {"without a digest", {text_of("dev/shop/web"), {}}, ERROR_INVALID, ""},
     };
 
     digest_format(&missing.digest, digest);

@@ -56,7 +56,7 @@ static struct buffer put_command(struct catalog_fixture *fixture, const char *na
     struct command_id id = fixture_id(fixture);
 
     command_pipeline_put(&command, &id, text_of("admin"), text_of(name), text_of(document),
-                         &(struct digest){0});
+                         &(struct digest){});
     return command;
 }
 
@@ -178,7 +178,7 @@ static void test_policy_load__follows_each_catalog(void **state)
 {
     (void)state;
     for (uint64_t number = 1; number <= SEEDS_OF(6); number++) {
-        struct member members[2] = {{.variants = {0}}, {.variants = {0}}};
+        struct member members[2] = {{.variants = {}}, {.variants = {}}};
         uint64_t seed = number;
 
         shop_open(&members[0].fixture);

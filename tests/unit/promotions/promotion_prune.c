@@ -76,7 +76,7 @@ static struct digest push_now(struct catalog_fixture *fixture, const char *repos
                               const char *name, const char *tag)
 {
     struct manifest_put put = fixture_put_of(repository, name);
-    struct reference layer = {REFERENCE_LAYER, {0}, 1000, false, "", 0, false};
+    struct reference layer = {REFERENCE_LAYER, {}, 1000, false, "", 0, false};
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
     struct bytes tags[] = {text_of(tag)};
@@ -189,7 +189,7 @@ struct size {
 /* All tables but those that keep a fixed number of the latest records, or of days. */
 static struct size catalog_size(struct catalog_fixture *fixture)
 {
-    struct size size = {0};
+    struct size size = {};
     struct catalog_txn txn;
 
     catalog_read(fixture->catalog, &txn);
@@ -213,7 +213,7 @@ static struct size catalog_size(struct catalog_fixture *fixture)
 static struct size growth(struct catalog_fixture *fixture)
 {
     enum { FIRST = 100 };
-    struct size before = {0}, after;
+    struct size before = {}, after;
     char tag[16];
 
     for (unsigned i = 1; i <= FIRST + MEASURED; i++) {
@@ -240,7 +240,7 @@ static void test_prune__nothing_by_default(void **state)
 {
     assert_int_equal(keep_history(*state, 0, 0, 0), OK);
     assert_in_range(growth(*state).bytes / MEASURED, 2000, 10000);
-    assert_int_equal(prune_at(*state, UINT64_MAX, &(struct prune_place){0}), 0);
+    assert_int_equal(prune_at(*state, UINT64_MAX, &(struct prune_place){}), 0);
 }
 
 static void test_prune__a_version_stays_one_image(void **state)
@@ -283,7 +283,7 @@ static void test_prune__never_what_is_fresh(void **state)
         assert_int_equal(prune_at(fixture, UINT64_MAX, &(struct prune_place){.kind = kind}), 0);
     }
     fixture->time_ms += 12 * MONTH_MS; /* A jump of the clock, which the leader does not trust. */
-    assert_int_equal(prune_at(fixture, fixture->time_ms - 12 * MONTH_MS, &(struct prune_place){0}),
+    assert_int_equal(prune_at(fixture, fixture->time_ms - 12 * MONTH_MS, &(struct prune_place){}),
                      0);
 }
 
@@ -292,7 +292,7 @@ static void test_prune__never_what_is_fresh(void **state)
 static void test_prune__the_trail_stays_one_chain(void **state)
 {
     struct catalog_fixture *fixture = *state;
-    struct digest previous = {0};
+    struct digest previous = {};
     struct audit_record record;
     struct catalog_txn txn;
     uint64_t number = 0;
@@ -469,7 +469,7 @@ static void test_prune__the_mark_follows_a_new_name(void **state)
     release_long_ago(fixture, 8);
     (void)prune_all(fixture);
     command_repository_rename(&command, &id, text_of("admin"), text_of(WEB),
-                              text_of("dev/shop/site"), 0, &(struct digest){0});
+                              text_of("dev/shop/site"), 0, &(struct digest){});
     assert_int_equal(fixture_apply(fixture, &command), OK);
     catalog_read(fixture->catalog, &txn);
     assert_int_equal(catalog_prune_mark(&txn, HISTORY_TAGS, text_of(WEB)).n, 0);
@@ -520,7 +520,7 @@ static void test_prune__keeps_a_deleted_tag_only_if_it_was_a_version(void **stat
     struct story *story = story_tell(",\"tags\":{\"version\":\"*\"}", "a/1.0, $a, b/1.1, #a");
     struct catalog_txn txn;
     struct tag_record record;
-    struct digest signature = {0};
+    struct digest signature = {};
     struct bytes tag;
 
     (void)state;
@@ -587,7 +587,7 @@ static void test_prune__counts_each_part_and_reads_none_that_is_kept_for_ever(vo
     catalog_read(story->fixture.catalog, &txn);
     assert_int_equal(history_count(&txn, HISTORY_TAGS), 301);
     assert_int_equal(history_count(&txn, HISTORY_AUDIT), table_count(&txn, TABLE_AUDIT));
-    assert_int_equal(prune_search(&txn, story->fixture.time_ms, &(struct prune_place){0}),
+    assert_int_equal(prune_search(&txn, story->fixture.time_ms, &(struct prune_place){}),
                      PRUNE_END);
     catalog_read_end(&txn);
     story_end(story);

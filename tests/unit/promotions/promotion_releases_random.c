@@ -126,7 +126,7 @@ static size_t count_tags(struct world *world, size_t stage)
 
 static struct digest image_under(struct world *world, size_t stage, const char *tag)
 {
-    struct digest digest = {0};
+    struct digest digest = {};
 
     (void)fixture_tag(&world->fixture, (const char *)release_repository(stages[stage]).data, tag,
                       &digest);
@@ -173,7 +173,7 @@ static struct snapshot *add_revision(struct world *world, size_t stage)
     CHECK_THAT(world, ++world->revision[stage] == release_revision(&world->fixture, stages[stage]));
     release_read_list(&world->fixture, stages[stage], 0, &world->after);
     next->leader = world->after.n > 0 ? release_list_leader(&world->after)->digest
-                                      : (struct digest){0};
+                                      : (struct digest){};
     for (size_t i = 0; i < world->n_images; i++) {
         const struct release *release = release_list_find(&world->after, &world->images[i].digest);
 

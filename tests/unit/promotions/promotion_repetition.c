@@ -60,7 +60,7 @@ static struct shop_result ask(struct catalog_fixture *fixture, const char *name,
                                               .n_tags = 1 + how.has_stable},
                                              {.source = text_of(API), .tag = tag}};
     struct promotion_expect expect = {text_of("prod/eu/web"), items[0].tags[how.has_stable],
-                                      how.expect != NULL ? *how.expect : (struct digest){0}};
+                                      how.expect != NULL ? *how.expect : (struct digest){}};
     struct promotion_request request = {.pipeline = text_of("shop"),
                                         .to = text_of("eu"),
                                         .reason = text_or(how.reason, ""),
@@ -138,14 +138,14 @@ static void test_open__only_the_same_request_gets_it(void **state)
 
     assert_answer(ask(fixture, "A", (struct ask){.key = "one"}), "A", "n");
     assert_answer(ask(fixture, "B", (struct ask){.key = "two"}), "A", "o");
-    assert_true(ask(fixture, "B", (struct ask){0}).is_repeat);
+    assert_true(ask(fixture, "B", (struct ask){}).is_repeat);
     assert_answer(ask(fixture, "C", (struct ask){.actor = "eve"}), "C", "n");
     assert_answer(ask(fixture, "D", (struct ask){.reason = "CHG-2"}), "D", "n");
     assert_answer(ask(fixture, "E", (struct ask){.has_stable = true}), "E", "n");
     assert_answer(ask(fixture, "F", (struct ask){.has_api = true}), "F", "n");
     assert_int_equal(cancel(fixture, "ci", "A").status, OK);
     assert_answer(ask(fixture, "G", (struct ask){.key = "two"}), "A", "");
-    assert_answer(ask(fixture, "G", (struct ask){0}), "G", "n");
+    assert_answer(ask(fixture, "G", (struct ask){}), "G", "n");
 }
 
 /* The last letter of the oldest other open promotion that is identical, or '-' without one. */
@@ -169,7 +169,7 @@ static void test_open__is_identical_to_the_same_images_of_another_requester(void
 {
     struct catalog_fixture *fixture = *state;
 
-    assert_answer(ask(fixture, "A", (struct ask){0}), "A", "n");
+    assert_answer(ask(fixture, "A", (struct ask){}), "A", "n");
     assert_answer(ask(fixture, "B", (struct ask){.has_stable = true}), "B", "n");
     assert_int_equal(identical_to(fixture, "A"), '-');
     assert_answer(ask(fixture, "C", (struct ask){.actor = "eve"}), "C", "n");
@@ -183,12 +183,12 @@ static void test_open__is_found_before_supersede_and_with_a_new_plan(void **stat
                                         ",\"supersede\":\"supersede-pending\"" APPROVALS};
     struct catalog_fixture *fixture = *state;
 
-    assert_answer(ask(fixture, "A", (struct ask){0}), "A", "n");
+    assert_answer(ask(fixture, "A", (struct ask){}), "A", "n");
     for (size_t i = 0; i < 2; i++) {
         put_regions(fixture, "", rules[i]);
-        assert_answer(ask(fixture, "B", (struct ask){0}), "A", "o");
+        assert_answer(ask(fixture, "B", (struct ask){}), "A", "o");
         assert_string_equal(shop_commit(fixture, "A").code, "POLICY_CHANGED");
-        assert_answer(ask(fixture, "B", (struct ask){0}), "A", "o");
+        assert_answer(ask(fixture, "B", (struct ask){}), "A", "o");
     }
 }
 
@@ -213,15 +213,15 @@ static void test_open__a_webhook_that_refused_is_asked_again(void **state)
         fixture, "",
         ",\"gates\":[{\"id\":\"size\",\"type\":\"size\",\"maxImage\":\"1B\"},{\"id\":\"hook\","
         "\"type\":\"webhook\",\"url\":\"https://gates.example/\",\"secret\":\"s\"}]");
-    assert_answer(ask(fixture, "A", (struct ask){0}), "A", "n");
-    assert_answer(ask(fixture, "B", (struct ask){0}), "A", "o"); /* Its size would block both. */
+    assert_answer(ask(fixture, "A", (struct ask){}), "A", "n");
+    assert_answer(ask(fixture, "B", (struct ask){}), "A", "o"); /* Its size would block both. */
     open = shop_load(fixture, "A");
     command_webhook_answer(&command, &id, text_of("caisson"), open.id, text_of("hook"),
                            &open.plan_hash, WEBHOOK_REJECTED, text_of("no"));
     promotion_destroy(&open);
     assert_int_equal(shop_result_of(fixture, &command).status, OK);
-    assert_answer(ask(fixture, "B", (struct ask){0}), "B", "n");
-    assert_answer(ask(fixture, "C", (struct ask){0}), "B", "o");
+    assert_answer(ask(fixture, "B", (struct ask){}), "B", "n");
+    assert_answer(ask(fixture, "C", (struct ask){}), "B", "o");
 }
 
 /* --- achieved states -------------------------------------------------------------------------- */
@@ -231,16 +231,16 @@ static void test_achieved__needs_all_tags_and_attachments(void **state)
     struct catalog_fixture *fixture = *state;
     struct digest image, signature, other = digest_of_text("other");
 
-    release(fixture, "A", (struct ask){0});
+    release(fixture, "A", (struct ask){});
     assert_answer(ask(fixture, "B", (struct ask){.actor = "eve", .reason = "again"}), "A", "a");
-    assert_answer(ask(fixture, "B", (struct ask){.expect = &(struct digest){0}}), "A", "a");
+    assert_answer(ask(fixture, "B", (struct ask){.expect = &(struct digest){}}), "A", "a");
     assert_int_equal(shop_commit(fixture, "B").error, ERROR_NOT_FOUND);
     assert_answer(ask(fixture, "B", (struct ask){.expect = &other}), "B", "n");
     release(fixture, "C", (struct ask){.has_stable = true});
     assert_answer(ask(fixture, "D", (struct ask){.has_stable = true}), "C", "a");
     assert_int_equal(shop_tag(fixture, WEB, "1.0.0", &image), OK);
     assert_int_equal(shop_attach(fixture, WEB, "signature", &image, &signature), OK);
-    assert_answer(ask(fixture, "D", (struct ask){0}), "D", "n");
+    assert_answer(ask(fixture, "D", (struct ask){}), "D", "n");
 }
 
 static void test_achieved__a_set_gets_the_last_of_its_promotions(void **state)
@@ -250,14 +250,14 @@ static void test_achieved__a_set_gets_the_last_of_its_promotions(void **state)
     assert_int_equal(shop_create(fixture, "A", "eu", API, "1.0.0").status, OK);
     finish(fixture, "A");
     assert_answer(ask(fixture, "B", (struct ask){.has_api = true}), "B", "n");
-    release(fixture, "C", (struct ask){0});
+    release(fixture, "C", (struct ask){});
     assert_answer(ask(fixture, "D", (struct ask){.has_api = true}), "C", "a");
 }
 
 static void test_achieved__needs_every_tag_of_every_image(void **state)
 {
     struct catalog_fixture *fixture = *state;
-    const struct ask both = {.has_api = true, .has_stable = true, .expect = &(struct digest){0}};
+    const struct ask both = {.has_api = true, .has_stable = true, .expect = &(struct digest){}};
 
     put_regions(fixture, "", CHANNEL APPROVALS);
     release(fixture, "A", both);
@@ -280,10 +280,10 @@ static void test_achieved__is_found_in_a_stage_with_two_sources(void **state)
                       "\"from\":[\"dev\",\"qa\"]" APPROVALS "}]}"),
         OK);
     (void)fixture_image(fixture, "qa/web", "web", "1.0.0");
-    release(fixture, "A", (struct ask){0});
-    assert_answer(ask(fixture, "B", (struct ask){0}), "A", "a");
+    release(fixture, "A", (struct ask){});
+    assert_answer(ask(fixture, "B", (struct ask){}), "A", "a");
     (void)fixture_image(fixture, "qa/web", "another image", "1.0.0");
-    assert_answer(ask(fixture, "B", (struct ask){0}), "B", "n");
+    assert_answer(ask(fixture, "B", (struct ask){}), "B", "n");
 }
 
 static void test_achieved__a_release_with_a_successor_needs_forward_only(void **state)
@@ -298,7 +298,7 @@ static void test_achieved__a_release_with_a_successor_needs_forward_only(void **
     put_regions(fixture, "\"forwardOnly\":true,", CHANNEL APPROVALS);
     assert_answer(ask(fixture, "D", (struct ask){.has_stable = true}), "A", "a");
     release(fixture, "E", (struct ask){.tag = "1.0.1", .has_stable = true});
-    assert_answer(ask(fixture, "F", (struct ask){0}), "F", "n");
+    assert_answer(ask(fixture, "F", (struct ask){}), "F", "n");
 }
 
 static void hold(struct catalog_fixture *fixture, const char *name, struct hold what)
@@ -318,12 +318,12 @@ static void test_achieved__a_quarantine_counts_but_a_freeze_does_not(void **stat
     struct catalog_fixture *fixture = *state;
     struct digest image;
 
-    release(fixture, "A", (struct ask){0});
+    release(fixture, "A", (struct ask){});
     hold(fixture, "H", (struct hold){.kind = HOLD_FREEZE});
-    assert_answer(ask(fixture, "B", (struct ask){0}), "A", "a");
+    assert_answer(ask(fixture, "B", (struct ask){}), "A", "a");
     assert_int_equal(shop_tag(fixture, WEB, "1.0.0", &image), OK);
     hold(fixture, "Q", (struct hold){.kind = HOLD_QUARANTINE, .digest = image});
-    assert_answer(ask(fixture, "B", (struct ask){0}), "B", "n");
+    assert_answer(ask(fixture, "B", (struct ask){}), "B", "n");
 }
 
 static void test_achieved__a_pushed_image_or_one_without_receipts_passes_the_gates(void **state)
@@ -337,7 +337,7 @@ static void test_achieved__a_pushed_image_or_one_without_receipts_passes_the_gat
             "{\"stages\":[{\"name\":\"dev\",\"repos\":\"dev/shop/*\",\"write\":\"open\"},"
             "{\"name\":\"eu\",\"repos\":\"other/*\",\"write\":\"open\",\"from\":\"dev\"}]}"),
         OK);
-    assert_answer(ask(fixture, "A", (struct ask){0}), "A", "n");
+    assert_answer(ask(fixture, "A", (struct ask){}), "A", "n");
 
     put_regions(fixture, "", APPROVALS);
     release(fixture, "B", (struct ask){.reason = "first"});
@@ -349,7 +349,7 @@ static void test_achieved__a_pushed_image_or_one_without_receipts_passes_the_gat
                       "\"receipts\":\"receipts/eu\"" APPROVALS "}]}"),
         OK);
     release(fixture, "C", (struct ask){.reason = "for the receipts"});
-    assert_true(ask(fixture, "D", (struct ask){0}).is_repeat);
+    assert_true(ask(fixture, "D", (struct ask){}).is_repeat);
 }
 
 static void test_achieved__follows_rollbacks_in_both_stages(void **state)
@@ -383,7 +383,7 @@ static void test_linked__each_stage_repeats_by_itself(void **state)
 {
     struct catalog_fixture *fixture = *state;
 
-    assert_answer(ask(fixture, "A", (struct ask){0}), "A", "n");
+    assert_answer(ask(fixture, "A", (struct ask){}), "A", "n");
     assert_answer(ask(fixture, "B", (struct ask){.us = "U", .key = "one"}), "AU", "on");
     assert_int_equal(count_linked(fixture, "A") + count_linked(fixture, "U"), 4);
     assert_answer(ask(fixture, "C", (struct ask){.us = "V"}), "AU", "oo");
@@ -422,7 +422,7 @@ static void test_approve__again_only_renews_an_old_approval(void **state)
 {
     struct catalog_fixture *fixture = *state;
 
-    assert_answer(ask(fixture, "A", (struct ask){0}), "A", "n");
+    assert_answer(ask(fixture, "A", (struct ask){}), "A", "n");
     assert_false(shop_decide(fixture, "alice", "A", true).is_repeat);
     assert_true(shop_decide(fixture, "alice", "A", true).is_repeat);
     fixture->time_ms += 6 * HOUR_MS;
@@ -439,7 +439,7 @@ static void test_cancel__again_needs_the_same_permission(void **state)
 {
     struct catalog_fixture *fixture = *state;
 
-    assert_answer(ask(fixture, "A", (struct ask){0}), "A", "n");
+    assert_answer(ask(fixture, "A", (struct ask){}), "A", "n");
     assert_false(cancel(fixture, "ci", "A").is_repeat);
     assert_true(cancel(fixture, "ci", "A").is_repeat);
     assert_int_equal(cancel(fixture, "eve", "A").error, ERROR_NOT_ELIGIBLE);
@@ -454,11 +454,11 @@ static void test_level__earlier_logs_know_no_repetition(void **state)
     put_regions(&fixture, "", APPROVALS);
     (void)fixture_image(&fixture, WEB, "web", "1.0.0");
     assert_answer(ask(&fixture, "A", (struct ask){.us = "U"}), "A", "");
-    assert_answer(ask(&fixture, "B", (struct ask){0}), "B", "");
+    assert_answer(ask(&fixture, "B", (struct ask){}), "B", "");
     assert_int_equal(shop_decide(&fixture, "bob", "B", false).status, OK);
     assert_int_equal(shop_decide(&fixture, "bob", "B", false).error, ERROR_CONFLICT);
     finish(&fixture, "A");
-    assert_answer(ask(&fixture, "C", (struct ask){0}), "C", "");
+    assert_answer(ask(&fixture, "C", (struct ask){}), "C", "");
     assert_int_equal(cancel(&fixture, "ci", "C").status, OK);
     assert_int_equal(cancel(&fixture, "ci", "C").error, ERROR_CONFLICT);
     fixture_release(&fixture);

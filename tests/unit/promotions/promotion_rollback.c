@@ -65,7 +65,7 @@ static struct digest prod_at(struct catalog_fixture *fixture, struct environment
 {
     struct environment_part part = {.instant = moment};
     struct environment_tag tag;
-    struct digest digest = {0};
+    struct digest digest = {};
     struct pipeline *pipeline;
     struct catalog_txn txn;
     struct reason why;

@@ -149,26 +149,26 @@ static void check_choices(const struct choice_row *rows, size_t n)
 static void test_choice__without_a_name_undoes_the_last_change(void **state)
 {
     static const struct choice_row rows[] = {
-        {"1.0.0", {0}, "first"},
-        {"1.0.0, 1.1.0, 1.2.0", {0}, "2: -1.2.0 +1.1.0"},
+        {"1.0.0", {}, "first"},
+        {"1.0.0, 1.1.0, 1.2.0", {}, "2: -1.2.0 +1.1.0"},
         {"1.0.0, 1.1.0, 1.2.0", {.revision = 1}, "1: -1.1.0 -1.2.0 +1.0.0"},
-        {"1.0.0, 1.1.0, <1", {0}, "2: -1.0.0 +1.1.0"},
-        {"1.0.0, 1.1.0, 1.1.0+stable", {0}, "2: +1.1.0"},
-        {"1.0.0, 1.1.0, #1.0.0", {0}, "1: -1.1.0 (nothing is left)"},
-        {"1.0.0, 1.1.0, api:a, api:b, #1.0.0, #1.1.0, #api:a, =forget", {0}, "cut"},
+        {"1.0.0, 1.1.0, <1", {}, "2: -1.0.0 +1.1.0"},
+        {"1.0.0, 1.1.0, 1.1.0+stable", {}, "2: +1.1.0"},
+        {"1.0.0, 1.1.0, #1.0.0", {}, "1: -1.1.0 (nothing is left)"},
+        {"1.0.0, 1.1.0, api:a, api:b, #1.0.0, #1.1.0, #api:a, =forget", {}, "cut"},
         /* Other services count only for the whole stage, and only if the user sees them. */
-        {"1.0.0, 1.1.0, api:2.0.0", {0}, "1: -1.1.0 +1.0.0"},
+        {"1.0.0, 1.1.0, api:2.0.0", {}, "1: -1.1.0 +1.0.0"},
         {"1.0.0, 1.1.0, api:2.0.0", {.repository = ""}, "2:"},
         {"1.0.0, 1.1.0, api:2.0.0", {.repository = "", .sees_only_web = true}, "1: -1.1.0 +1.0.0"},
         /* A stage that accepts pushes stores no lists, so its promotions are read. */
-        {"=open, 1.0.0, api:2.0.0&1.1.0, api:2.1.0", {0}, "1: -1.1.0 +1.0.0"},
-        {"=open, 1.0.0, 1.1.0, 1.1.0+stable", {0}, "2: +1.1.0"},
+        {"=open, 1.0.0, api:2.0.0&1.1.0, api:2.1.0", {}, "1: -1.1.0 +1.0.0"},
+        {"=open, 1.0.0, 1.1.0, 1.1.0+stable", {}, "2: +1.1.0"},
         /* Further tags that an automatic stage takes belong to the change before. */
         {"!1.0.0-alpine, !1.0.0, =auto, !1.1.0, =auto, !1.1.0/stable, =auto",
-         {0},
+         {},
          "2: -1.1.0 +1.0.0",
          AUTOMATIC},
-        {"!1.0.0, =auto, !1.1.0, =auto, !1.1.0/1.2.0, =auto", {0}, "2: +1.1.0", AUTOMATIC},
+        {"!1.0.0, =auto, !1.1.0, =auto, !1.1.0/1.2.0, =auto", {}, "2: +1.1.0", AUTOMATIC},
     };
 
     (void)state;
@@ -311,24 +311,24 @@ static void test_wish__awaits_a_promotion_that_brings_its_release(void **state)
 static void test_wish__led_only_to_a_rollback_with_the_same_terms(void **state)
 {
     static const struct match_row rows[] = {
-        {"the same wish", TWO "<1", {0}, true},
+        {"the same wish", TWO "<1", {}, true},
         {"a promotion", TWO "1.2.0", {.repository = ""}, false},
         {"another pipeline", TWO "<1", {.is_of_other_pipeline = true}, false},
         {"another stage", TWO "<1", {.stage = "prod"}, false},
         {"another service", TWO "<1", {.repository = "test/shop/api"}, false},
         {"the same revision", TWO "<1", {.revision = 1}, true},
         {"another revision", TWO "<1", {.revision = 2}, false},
-        {"a revision that the user chose", TWO "=forward, <1", {0}, false},
+        {"a revision that the user chose", TWO "=forward, <1", {}, false},
         {"the whole stage twice", TWO "<*1", {.repository = ""}, true},
-        {"the whole stage, then a service", TWO "<*1", {0}, false},
+        {"the whole stage, then a service", TWO "<*1", {}, false},
         {"a service, then the whole stage", TWO "<1", {.repository = ""}, false},
         {"the withdrawn release", TWO "<1", {"1.1.0"}, true},
         {"the restored release", TWO "<1", {"1.0.0"}, false},
         {"a new name of the same image", "1.0.0, 1.0.0/1.1.0, <1", {"1.1.0"}, true},
         {"a withdrawal of the named release", "2.0.0, 1.9.1, -1.9.1", {"1.9.1"}, true},
-        {"a withdrawal, and no name", "2.0.0, 1.9.1, -1.9.1", {0}, false},
+        {"a withdrawal, and no name", "2.0.0, 1.9.1, -1.9.1", {}, false},
         {"both delete tags", TWO "<<1", {.deletes_tags = true}, true},
-        {"only the rollback deleted tags", TWO "<<1", {0}, false},
+        {"only the rollback deleted tags", TWO "<<1", {}, false},
         {"only the wish deletes tags", TWO "<1", {.deletes_tags = true}, false},
         {"there was no tag to delete", "a/stable, b/stable, <1", {.deletes_tags = true}, true},
     };

@@ -225,7 +225,7 @@ static struct buffer pipeline_of(struct catalog_fixture *fixture, const char *do
     struct command_id id = fixture_id(fixture);
 
     command_pipeline_put(&command, &id, text_of("admin"), text_of("shop"), text_of(document),
-                         &(struct digest){0});
+                         &(struct digest){});
     return command;
 }
 

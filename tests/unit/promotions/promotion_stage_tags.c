@@ -81,7 +81,7 @@ static void test_tags__a_version_with_build_metadata(void **state)
         "{\"stages\":[{\"name\":\"dev\",\"repos\":\"dev/shop/*\",\"write\":\"open\"},"
         "{\"name\":\"prod\",\"repos\":\"prod/shop/*\",\"write\":\"promotion-only\","
         "\"from\":\"dev\",\"gates\":[{\"id\":\"later\",\"type\":\"version\"}]" VERSIONS "}]}";
-    struct catalog_fixture *fixture = *state, old = {0};
+    struct catalog_fixture *fixture = *state, old = {};
 
     shop_open_at(&old, LEVEL_FIRST);
     use(&old, document);
@@ -112,7 +112,7 @@ static const char *release(struct catalog_fixture *fixture, const char *id, cons
 
 static void test_gate__reads_versions_as_people_write_them(void **state)
 {
-    struct catalog_fixture *fixture = *state, old = {0};
+    struct catalog_fixture *fixture = *state, old = {};
 
     shop_open_at(&old, LEVEL_6);
     assert_int_equal(shop_pipeline(&old, "shop", LATER("any")), ERROR_INVALID);
@@ -134,7 +134,7 @@ static void test_gate__reads_versions_as_people_write_them(void **state)
 
 static void test_gate__a_commit_id_of_digits_blocks_no_version(void **state)
 {
-    struct catalog_fixture *fixture = *state, old = {0};
+    struct catalog_fixture *fixture = *state, old = {};
 
     shop_open_at(&old, LEVEL_6);
     use(&old, LATER("numbers"));

@@ -50,7 +50,7 @@ static void propose_run(struct task *task)
 {
     struct control_propose *request =
         (struct control_propose *)(void *)((char *)task - offsetof(struct control_propose, task));
-    struct buffer none = {0};
+    struct buffer none = {};
 
     if (!atomic_load(&has_quorum)) {
         buffer_release(&request->bytes);
@@ -115,7 +115,7 @@ void control_note_current(struct control *control, uint64_t age_ms)
 void control_status(struct control *control, struct consensus_status *out)
 {
     (void)control;
-    *out = (struct consensus_status){0};
+    *out = (struct consensus_status){};
 }
 
 struct fake_replicate {

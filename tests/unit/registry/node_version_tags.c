@@ -12,7 +12,7 @@
 /* Push an image under these tags, separated by spaces. wanted: "" for none. */
 static void expect_version(struct catalog_fixture *fixture, const char *tags, const char *wanted)
 {
-    struct digest image = {0};
+    struct digest image = {};
     struct catalog_txn txn;
     char copy[100], *rest = copy;
     json_t *version;

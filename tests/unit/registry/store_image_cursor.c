@@ -128,7 +128,7 @@ static void test_cursor__a_referrer_may_list_its_subject_and_have_gaps(void **st
  * of indexes that were too deep. */
 static unsigned check_graph(unsigned seed, unsigned level)
 {
-    unsigned heights[64] = {0}, n = 1, n_deep = 0;
+    unsigned heights[64] = {}, n = 1, n_deep = 0;
     uint64_t reached[64] = {1};
     struct catalog_fixture fixture;
 
@@ -335,7 +335,7 @@ static void test_quota__what_an_arriving_manifest_names_is_no_room(void **state)
 static void test_digest_set__does_not_contain_a_digest_of_zeros(void **state)
 {
     struct digest digest = nested_digest(0);
-    struct digest_set set = {0};
+    struct digest_set set = {};
 
     (void)state;
     assert_true(digest_set_add(&set, &digest));

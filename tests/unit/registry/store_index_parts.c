@@ -86,7 +86,7 @@ static void test_references__must_be_well_formed_and_within_the_limit(void **sta
 
     (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
-        const struct digest digest = rows[i].has_digest ? digest_of_text("a") : (struct digest){0};
+        const struct digest digest = rows[i].has_digest ? digest_of_text("a") : (struct digest){};
         struct buffer packed = fixture_command();
 
         pack_array(&packed, rows[i].n);

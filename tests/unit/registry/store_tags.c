@@ -83,7 +83,7 @@ static void test_lookups__find_nothing_for_a_name_that_no_key_can_hold(void **st
     assert_int_equal(count_tag_hits(overlong, text_of("v1")), 0);
     assert_int_equal(count_repository_hits(text_of(APP)), 6);
     assert_int_equal(count_repository_hits(overlong), 0);
-    assert_int_equal(catalog_deleted_manifest(&txn, text_of(APP), &(struct digest){0}, &deleted),
+    assert_int_equal(catalog_deleted_manifest(&txn, text_of(APP), &(struct digest){}, &deleted),
                      ERROR_NOT_FOUND);
     assert_int_equal(catalog_alias(&txn, overlong, &alias), ERROR_NOT_FOUND);
     catalog_remote_usage(&txn, overlong, &usage);

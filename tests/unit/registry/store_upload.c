@@ -295,7 +295,7 @@ static void test_upload__full_disk_says_so(void **state)
 
 static void expect_at(int fd, off_t offset, const char *text)
 {
-    char read[64] = {0};
+    char read[64] = {};
 
     assert_int_equal(pread(fd, read, strlen(text), offset), strlen(text));
     assert_string_equal(read, text);

@@ -229,7 +229,7 @@ static void test_disks__the_leader_evicts_for_the_fullest_one_of_its_site(void *
         uint64_t silent;     /* A member that has not reported. */
         unsigned evicted;
     } rows[] = {
-        {"all have room", true, {0}, 0, 0},
+        {"all have room", true, {}, 0, 0},
         {"its own disk", true, {200}, 0, 2},
         {"the second disk", true, {100, 300, 200}, 0, 3},
         {"the third disk", true, {100, 200, 400}, 0, 4},

@@ -240,7 +240,7 @@ static struct digest numbered(unsigned number)
 
 static void test_wrong__one_more_try_from_the_start(void **state)
 {
-    struct wrong_digests wrong = {0};
+    struct wrong_digests wrong = {};
     struct digest digest = numbered(0), other = numbered(1);
 
     (void)state;
@@ -258,7 +258,7 @@ static void test_wrong__one_more_try_from_the_start(void **state)
 
 static void test_wrong__the_oldest_is_forgotten(void **state)
 {
-    struct wrong_digests wrong = {0};
+    struct wrong_digests wrong = {};
 
     (void)state;
     for (unsigned i = 0; i <= WRONG_MAX; i++) {

@@ -40,7 +40,7 @@ static void test_pace__verdicts(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         char verdicts[STEPS + 1] = "";
-        struct pace pace = {0};
+        struct pace pace = {};
         uint64_t now_ms = 1;
 
         for (size_t step = 0; rows[i].verdicts[step] != '\0'; step++) {
@@ -53,7 +53,7 @@ static void test_pace__verdicts(void **state)
 
 static void test_pace__waiting_is_not_crawling(void **state)
 {
-    struct pace pace = {0};
+    struct pace pace = {};
 
     (void)state;
     assert_int_equal(pace_judge(&pace, 60000, MUCH, PACE_SAME_SOURCE), PACE_GO_ON);
@@ -67,7 +67,7 @@ static void test_pace__waiting_is_not_crawling(void **state)
 
 static void test_pace__silence_ends_a_connection_once(void **state)
 {
-    struct pace pace = {0};
+    struct pace pace = {};
     uint64_t now_ms = 1;
 
     (void)state;

@@ -41,7 +41,7 @@ static const struct route routes[] = {
     ROUTE(HTTP_PUT_, "/v2/{name}/manifests/{reference}", ACCESS_PUSH, say),
     ROUTE(HTTP_GET_, "/mirror/v2/{name}/tags/list", ACCESS_PULL, say),
     ROUTE(HTTP_GET_, "/mirror/{remote}/v2/{name}/tags/list", ACCESS_PULL, say),
-    {0},
+    {},
 };
 
 /* The body, or the status of an error. */

@@ -16,7 +16,7 @@ static void test_tag__one_head_tells_it(void **state)
     fixture->registry.replies = (const struct small_reply[]){
         {"HEAD ", "application/vnd.docker.distribution.manifest.list.v2+json", fixture->text[0],
          MANIFEST, 0},
-        {0}};
+        {}};
     ask_all(fixture, &asked, &ask);
     assert_int_equal(asked.error, OK);
     digest_format(&asked.request.answer.digest, found);
@@ -36,7 +36,7 @@ static void test_tag__without_a_digest_the_content_tells_it(void **state)
 
     format_digest_of(MANIFEST, digest);
     fixture->registry.replies =
-        (const struct small_reply[]){{"", NULL, "200 OK\r\n" TYPE, MANIFEST, 0}, {0}};
+        (const struct small_reply[]){{"", NULL, "200 OK\r\n" TYPE, MANIFEST, 0}, {}};
     ask_all(fixture, &asked, &ask);
     assert_int_equal(asked.error, OK);
     digest_format(&asked.request.answer.digest, found);
@@ -54,15 +54,15 @@ static void test_manifest__only_what_was_asked_for(void **state)
     format_digest_of(MANIFEST, digest);
     format_digest_of("other", other);
     fixture->registry.replies =
-        (const struct small_reply[]){{"", NULL, "200 OK\r\n" TYPE, MANIFEST, 0}, {0}};
+        (const struct small_reply[]){{"", NULL, "200 OK\r\n" TYPE, MANIFEST, 0}, {}};
     assert_int_equal(ask_for(fixture, UPSTREAM_MANIFEST, digest, MANIFEST), OK);
     assert_int_equal(ask_for(fixture, UPSTREAM_MANIFEST, other, ""), ERROR_DIGEST);
     snprintf(fixture->text[0], TEXT_MAX, "200 OK\r\nDocker-Content-Digest: %s", other);
     fixture->registry.replies =
-        (const struct small_reply[]){{"", NULL, fixture->text[0], MANIFEST, 0}, {0}};
+        (const struct small_reply[]){{"", NULL, fixture->text[0], MANIFEST, 0}, {}};
     assert_int_equal(ask_for(fixture, UPSTREAM_MANIFEST, "1.0", ""), ERROR_DIGEST);
     fixture->registry.replies =
-        (const struct small_reply[]){{"", NULL, "200 OK", "<html>Log in here</html>", 0}, {0}};
+        (const struct small_reply[]){{"", NULL, "200 OK", "<html>Log in here</html>", 0}, {}};
     assert_int_equal(ask_for(fixture, UPSTREAM_MANIFEST, "1.0", ""), ERROR_UNAVAILABLE);
 }
 
@@ -165,7 +165,7 @@ static void test_login__credentials_go_to_the_upstream_and_named_hosts_only(void
 
     /* If that is not enough, the reason says what to do. */
     fixture->registry.replies =
-        (const struct small_reply[]){{"", NULL, fixture->text[0], NULL, 0}, {0}};
+        (const struct small_reply[]){{"", NULL, fixture->text[0], NULL, 0}, {}};
     set_remote(fixture, ",\"credentials\":\"login\"");
     ask_all(fixture, &asked, &ask);
     assert_int_equal(asked.error, ERROR_UNAUTHORIZED);
@@ -190,14 +190,14 @@ static void test_login__a_refusal(void **state)
     /* Docker Hub: the token is good, the repository unknown. */
     want_token(fixture, fixture->other.port);
     fixture->registry.replies =
-        (const struct small_reply[]){{"", NULL, fixture->text[0], NULL, 0}, {0}};
+        (const struct small_reply[]){{"", NULL, fixture->text[0], NULL, 0}, {}};
     assert_int_equal(ask_for(fixture, UPSTREAM_MANIFEST, "1.0", ""), ERROR_NOT_FOUND);
 
     /* With a login, this is no 404. */
     write_login(fixture, "me:secret", 0600);
     set_remote(fixture, ",\"credentials\":\"login\"");
     fixture->registry.replies = (const struct small_reply[]){
-        {"", NULL, "401 Unauthorized\r\nWWW-Authenticate: Basic realm=\"x\"", NULL, 0}, {0}};
+        {"", NULL, "401 Unauthorized\r\nWWW-Authenticate: Basic realm=\"x\"", NULL, 0}, {}};
     buffer_clear(&fixture->registry.log);
     ask_all(fixture, &asked, &ask);
     assert_int_equal(asked.error, ERROR_UNAUTHORIZED);
@@ -211,7 +211,7 @@ static void test_login__a_refusal(void **state)
     fixture->registry.replies = (const struct small_reply[]){
         {"", "Basic bWU6YmV0dGVy", "200 OK", MANIFEST, 0},
         {"", NULL, "401 Unauthorized\r\nWWW-Authenticate: Basic realm=\"x\"", NULL, 0},
-        {0}};
+        {}};
     assert_int_equal(ask_for(fixture, UPSTREAM_MANIFEST, "1.0", MANIFEST), OK);
 }
 
@@ -221,7 +221,7 @@ static void test_login__a_service_that_is_down(void **state)
     struct fixture *fixture = *state;
 
     want_token(fixture, fixture->other.port);
-    fixture->other.replies = (const struct small_reply[]){{"", NULL, "", NULL, 0}, {0}};
+    fixture->other.replies = (const struct small_reply[]){{"", NULL, "", NULL, 0}, {}};
     for (int i = 0; i < 9; i++) {
         assert_int_equal(ask_for(fixture, UPSTREAM_MANIFEST, "1.0", ""), ERROR_UNAVAILABLE);
         assert_true(upstream_is_silent(&fixture->worker, &fixture->remote));
@@ -276,7 +276,7 @@ static void test_login__from_a_program(void **state)
     fixture->registry.replies = (const struct small_reply[]){
         {"", "Authorization: Basic", "200 OK", MANIFEST, 0},
         {"", NULL, "401 Unauthorized\r\nWWW-Authenticate: Basic realm=\"x\"", NULL, 0},
-        {0}};
+        {}};
     write_login(fixture, "#!/bin/sh\necho \"AWS:${1%%:*}\"\n", 0700);
     set_remote(fixture, ",\"credentials\":\"login\"");
     assert_int_equal(ask_for(fixture, UPSTREAM_MANIFEST, "1.0", MANIFEST), OK);
@@ -314,7 +314,7 @@ static void test_redirect__takes_no_login_along(void **state)
     format_digest_of(LAYER, digest);
     redirect(fixture, fixture->other.port);
     fixture->other.replies = (const struct small_reply[]){
-        {"", "Authorization", "400 Bad Request", NULL, 0}, {"", NULL, "200 OK", LAYER, 0}, {0}};
+        {"", "Authorization", "400 Bad Request", NULL, 0}, {"", NULL, "200 OK", LAYER, 0}, {}};
     assert_int_equal(ask_for(fixture, UPSTREAM_BLOB, digest, LAYER), OK);
     check_log(&fixture->other, "GET /layer?sig=x\n");
 }
@@ -339,7 +339,7 @@ static void test_redirect__in_a_loop(void **state)
     struct fixture *fixture = *state;
 
     fixture->registry.replies = (const struct small_reply[]){
-        {"", NULL, "302 Found\r\nLocation: /v2/app/manifests/1.0", NULL, 0}, {0}};
+        {"", NULL, "302 Found\r\nLocation: /v2/app/manifests/1.0", NULL, 0}, {}};
     assert_int_equal(ask_for(fixture, UPSTREAM_MANIFEST, "1.0", ""), ERROR_DENIED);
 }
 

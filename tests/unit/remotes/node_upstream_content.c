@@ -15,7 +15,7 @@ static void test_blob__goes_on_after_a_cut(void **state)
         {"", "Range: bytes=8-\r\n", "206 Partial Content\r\nContent-Range: bytes 8-19/20",
          &LAYER[8], 0},
         {"", NULL, "200 OK", LAYER, 8},
-        {0}};
+        {}};
     assert_int_equal(ask_for(fixture, UPSTREAM_BLOB, digest, LAYER), OK);
     snprintf(log, sizeof log, "GET /v2/app/blobs/%s\nGET /v2/app/blobs/%s from bytes=8-\n", digest,
              digest);
@@ -29,7 +29,7 @@ static void test_blob__goes_on_where_ranges_are_ignored(void **state)
 
     format_digest_of(LAYER, digest);
     fixture->registry.replies = (const struct small_reply[]){
-        {"", "Range: ", "200 OK", LAYER, 0}, {"", NULL, "200 OK", LAYER, 8}, {0}};
+        {"", "Range: ", "200 OK", LAYER, 0}, {"", NULL, "200 OK", LAYER, 8}, {}};
     assert_int_equal(ask_for(fixture, UPSTREAM_BLOB, digest, LAYER), OK);
 }
 
@@ -40,7 +40,7 @@ static void test_blob__gives_up_when_nothing_more_comes(void **state)
 
     format_digest_of(LAYER, digest);
     fixture->registry.replies = (const struct small_reply[]){
-        {"", "Range: ", "503 Service Unavailable", NULL, 0}, {"", NULL, "200 OK", LAYER, 8}, {0}};
+        {"", "Range: ", "503 Service Unavailable", NULL, 0}, {"", NULL, "200 OK", LAYER, 8}, {}};
     assert_int_equal(ask_for(fixture, UPSTREAM_BLOB, digest, "01234567"), ERROR_UNAVAILABLE);
     assert_int_equal(count(&fixture->registry, "from bytes=8-"), 5);
 }
@@ -53,7 +53,7 @@ static void test_blob__a_part_of_it(void **state)
     struct asked asked;
 
     format_digest_of(LAYER, digest);
-    fixture->registry.replies = (const struct small_reply[]){{"", NULL, "200 OK", LAYER, 0}, {0}};
+    fixture->registry.replies = (const struct small_reply[]){{"", NULL, "200 OK", LAYER, 0}, {}};
     ask_all(fixture, &asked, &ask);
     assert_int_equal(asked.error, OK);
     assert_int_equal(asked.n_headers, 1);
@@ -81,7 +81,7 @@ static void test_blob__waits_while_it_is_paused(void **state)
     memset(layer, 'x', 1000000);
     layer[1000000] = '\0';
     format_digest_of(layer, digest);
-    fixture->registry.replies = (const struct small_reply[]){{"", NULL, "200 OK", layer, 0}, {0}};
+    fixture->registry.replies = (const struct small_reply[]){{"", NULL, "200 OK", layer, 0}, {}};
     start_ask(fixture, &asked, &ask);
     buffer_release(&asked.content);
     buffer_init(&asked.content, 2000000);
@@ -109,7 +109,7 @@ static void test_cancel__ends_all_events(void **state)
     struct asked asked;
 
     format_digest_of(LAYER, digest);
-    fixture->registry.replies = (const struct small_reply[]){{"", NULL, "200 OK", LAYER, 0}, {0}};
+    fixture->registry.replies = (const struct small_reply[]){{"", NULL, "200 OK", LAYER, 0}, {}};
     start_ask(fixture, &asked, &ask);
     upstream_cancel(&asked.request);
     upstream_cancel(&asked.request);
@@ -136,7 +136,7 @@ static void test_limit__is_kept_for_its_kind_of_request(void **state)
                                       "{\"errors\":[{\"code\":\"TOOMANYREQUESTS\",\"message\":"
                                       "\"You have reached your limit\"}]}",
                                       0},
-                                     {0}};
+                                     {}};
     ask_all(fixture, &asked, &ask);
     assert_int_equal(asked.error, ERROR_BUSY);
     assert_int_equal(asked.request.answer.retry_ms, 30000);
@@ -156,7 +156,7 @@ static void test_down__five_failures_then_a_pause_then_one_probe(void **state)
     const bool never = false;
     unsigned n;
 
-    fixture->registry.replies = (const struct small_reply[]){{"", NULL, "", NULL, 0}, {0}};
+    fixture->registry.replies = (const struct small_reply[]){{"", NULL, "", NULL, 0}, {}};
     assert_false(upstream_is_silent(&fixture->worker, &fixture->remote));
     for (int i = 0; i < 5; i++) {
         assert_int_equal(ask_for(fixture, UPSTREAM_TAG, "1.0", ""), ERROR_UNAVAILABLE);
@@ -182,7 +182,7 @@ static void test_down__nobody_waits_in_a_queue_for_it(void **state)
     const struct upstream_ask ask = {UPSTREAM_TAG, "app", "1.0", 0, 0, false};
     struct asked asked[40];
 
-    fixture->registry.replies = (const struct small_reply[]){{"", NULL, "", NULL, 0}, {0}};
+    fixture->registry.replies = (const struct small_reply[]){{"", NULL, "", NULL, 0}, {}};
     for (size_t i = 0; i < 40; i++) {
         start_ask(fixture, &asked[i], &ask);
     }
@@ -216,7 +216,7 @@ static void test_places__blobs_leave_some_for_questions(void **state)
 
     format_digest_of(LAYER, digest);
     fixture->registry.replies =
-        (const struct small_reply[]){{"GET ", NULL, NULL, NULL, 0}, {0}}; /* No answer. */
+        (const struct small_reply[]){{"GET ", NULL, NULL, NULL, 0}, {}}; /* No answer. */
     for (size_t i = 0; i < N_ASKED; i++) {
         start_ask(fixture, &asked[i], &ask);
     }
@@ -245,15 +245,15 @@ static void test_tags__all_pages(void **state)
         {"GET /v2/app/tags/list", NULL,
          "200 OK\r\nLink: <https://inner.example/v2/app/tags/list?last=b>; rel=\"next\"",
          "{\"name\":\"app\",\"tags\":[\"a\",\"b\",\"no tag\"]}", 0},
-        {0}};
+        {}};
     ask_all(fixture, &asked, &ask);
     assert_int_equal(asked.error, OK);
     assert_int_equal(json_array_size(asked.list), 3);
     assert_string_equal(json_string_value(json_array_get(asked.list, 2)), "c");
     assert_false(asked.request.answer.is_cut);
     forget(&asked);
-    fixture->registry.replies = (const struct small_reply[]){
-        {"", NULL, "503 Service Unavailable", "{\"tags\":[]}", 0}, {0}};
+    fixture->registry.replies =
+        (const struct small_reply[]){{"", NULL, "503 Service Unavailable", "{\"tags\":[]}", 0}, {}};
     ask_all(fixture, &asked, &ask);
     assert_int_equal(asked.error, ERROR_UNAVAILABLE);
     forget(&asked);
@@ -271,7 +271,7 @@ static void test_referrers__from_the_tag_where_the_api_is_missing(void **state)
     fixture->registry.replies = (const struct small_reply[]){
         {fixture->text[0], NULL, "200 OK", "{\"manifests\":[{\"digest\":\"sha256:1\"}]}", 0},
         {"GET /v2/app/referrers/", NULL, "303 See Other\r\nLocation: /page", "<html/>", 0},
-        {0}};
+        {}};
     for (int i = 0; i < 2; i++) {
         ask_all(fixture, &asked, &ask);
         assert_int_equal(asked.error, OK);
@@ -286,7 +286,7 @@ static void test_referrers__from_the_tag_where_the_api_is_missing(void **state)
     forget(&asked);
     /* An outage is no empty list. */
     fixture->registry.replies =
-        (const struct small_reply[]){{"", NULL, "502 Bad Gateway", NULL, 0}, {0}};
+        (const struct small_reply[]){{"", NULL, "502 Bad Gateway", NULL, 0}, {}};
     ask_all(fixture, &asked, &ask);
     assert_int_equal(asked.error, ERROR_UNAVAILABLE);
     forget(&asked);
@@ -303,7 +303,7 @@ static void test_repositories__all_pages(void **state)
         {"GET /v2/_catalog?last=b", NULL, "200 OK", "{\"repositories\":[\"prod/c\"]}", 0},
         {"GET /v2/_catalog?n=1000", NULL, "200 OK\r\nLink: </v2/_catalog?last=b>; rel=\"next\"",
          "{\"repositories\":[\"prod/a/b\",\"production\",\"No Name\",7]}", 0},
-        {0}};
+        {}};
     snprintf(fixture->settings, sizeof fixture->settings,
              "{\"upstream\":\"http://127.0.0.1:%u/prod\"}", fixture->registry.port);
     fixture->remote.settings = bytes_of_string(fixture->settings);
@@ -328,7 +328,7 @@ static void test_document__with_the_login_at_once(void **state)
     fixture->registry.replies = (const struct small_reply[]){
         {"GET /api/v1/a?n=1", "Authorization: Basic", "200 OK", "{\"a\": 1}", 0},
         {"GET /api/v1/page", NULL, "200 OK", "<html/>", 0},
-        {0}};
+        {}};
     assert_int_equal(ask_for(fixture, UPSTREAM_DOCUMENT, "api/v1/a?n=1", "{\"a\": 1}"), OK);
     check_log(&fixture->registry, "GET /api/v1/a?n=1 as Basic bWU6c2VjcmV0\n");
     assert_int_equal(ask_for(fixture, UPSTREAM_DOCUMENT, "api/v1/page", ""), ERROR_UNAVAILABLE);
@@ -348,12 +348,12 @@ static void visit(void *data, const struct upstream_status *status)
 static void test_status__counts_requests_and_remembers_trouble(void **state)
 {
     struct fixture *fixture = *state;
-    struct upstream_status status = {0};
+    struct upstream_status status = {};
 
     fixture->registry.replies = (const struct small_reply[]){
         {"HEAD ", NULL, "404 Not Found\r\nRateLimit-Remaining: 76;w=21600", NULL, 0},
         {"GET ", NULL, "503 Service Unavailable", "at lunch", 0},
-        {0}};
+        {}};
     assert_int_equal(ask_for(fixture, UPSTREAM_MANIFEST, "1.0", ""), ERROR_UNAVAILABLE);
     upstream_visit(fixture->worker.upstream, visit, &status);
     assert_string_equal(status.name, "hub");
@@ -374,7 +374,7 @@ static void test_status__counts_requests_and_remembers_trouble(void **state)
 static bool is_well_without(struct fixture *fixture, const char *repository)
 {
     const struct upstream_ask ask = {UPSTREAM_MANIFEST, repository, "1.0", 0, 0, false};
-    struct upstream_status status = {0};
+    struct upstream_status status = {};
     struct asked asked;
 
     ask_all(fixture, &asked, &ask);
@@ -431,7 +431,7 @@ static void test_limit__a_fifth_is_for_people(void **state)
 
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         fixture->registry.replies =
-            (const struct small_reply[]){{"", NULL, cases[i].headers, NULL, 0}, {0}};
+            (const struct small_reply[]){{"", NULL, cases[i].headers, NULL, 0}, {}};
         assert_int_equal(ask_for(fixture, UPSTREAM_TAG, "1.0", ""), ERROR_NOT_FOUND);
         assert_int_equal(upstream_is_short(&fixture->worker, &fixture->remote), cases[i].is_short);
     }

@@ -5,7 +5,7 @@
 #include "node/remotes/upstream/tag_page.h"
 #include "tests/lib/upstream_fixture.h"
 
-#define REPLIES(...) ((const struct small_reply[]){__VA_ARGS__, {0}})
+#define REPLIES(...) ((const struct small_reply[]){__VA_ARGS__, {}})
 #define CODE(code)   "{\"errors\":[{\"code\":\"" code "\",\"message\":\"its reason\"}]}"
 #define LOGIN        ",\"credentials\":\"login\""
 #define TOKEN        "{\"token\":\"t\"}"
@@ -213,7 +213,7 @@ static void test_scope__never_one_that_writes(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        struct challenge found = {0};
+        struct challenge found = {};
 
         challenge_read(bytes_of_string(rows[i][0]), &found);
         assert_string_equal(found.scope, rows[i][1]);
@@ -355,7 +355,7 @@ static void test_tag_page__the_same_in_pieces_of_any_size(void **state)
         struct bytes text = bytes_of_string(rows[i].page);
 
         for (size_t size = 1; size <= text.size + 1; size++) {
-            struct tag_page page = {0};
+            struct tag_page page = {};
             struct buffer tags;
 
             buffer_init(&tags, TEXT_MAX);

@@ -76,7 +76,7 @@ static void test_ask__a_refusal_is_neither_absence_nor_an_outage(void **state)
         {"GET /v2/denied/", NULL, "403 Forbidden", NULL, 0},
         {"GET /v2/page/", NULL, "200 OK", "<html>", 0},
         {"GET /v2/limit/", NULL, "429 Too Many Requests\r\nRetry-After: 3600", NULL, 0},
-        {0}};
+        {}};
     static const struct {
         const char *repository, *why;
         enum error error;
@@ -108,7 +108,7 @@ static void test_ask__lists_have_names_that_are_not_valid_here(void **state)
     static const struct small_reply replies[] = {
         {"GET /v2/_catalog", NULL, "200 OK", "{\"repositories\":[\"team/App\",\"other\"]}", 0},
         {"GET /v2/team/tags", NULL, "200 OK", "{\"tags\":[\"1+b\"]}", 0},
-        {0}};
+        {}};
     static const struct {
         enum upstream_kind kind;
         const char *name;
@@ -144,8 +144,8 @@ static void test_login__does_not_follow_a_page_or_a_token_to_another_host(void *
         {"GET /away", NULL, "200 OK\r\nLink: </list?page=2>; rel=\"next\"", "[1]", 0},
         {"GET /token", NULL, the.away, NULL, 0},
         {"GET /v2/", NULL, the.challenge, NULL, 0},
-        {0}};
-    const struct api_ask list = {.path = "/list", .form = &(struct page_form){0}};
+        {}};
+    const struct api_ask list = {.path = "/list", .form = &(struct page_form){}};
     const struct upstream_ask tags = {.kind = UPSTREAM_TAGS, .repository = "a"};
     struct reader_answer answer;
     unsigned n = 0;
@@ -162,7 +162,7 @@ static void test_login__does_not_follow_a_page_or_a_token_to_another_host(void *
 static void test_blob__in_order_from_any_offset(void **state)
 {
     char *content = memory_zero(LARGE + 1), piece[1000];
-    const struct small_reply replies[] = {{"GET /v2/a/blobs/", NULL, "200 OK", content, 0}, {0}};
+    const struct small_reply replies[] = {{"GET /v2/a/blobs/", NULL, "200 OK", content, 0}, {}};
     struct reader_blob_ask ask = {.repository = "a", .digest = "d", .offset = 7, .size = LARGE};
     struct reader_blob *blob;
     size_t at = ask.offset, n;

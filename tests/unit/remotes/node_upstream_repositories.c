@@ -11,7 +11,9 @@
 #define SERVE(...)                                                                                 \
     fixture->registry.replies = (const struct small_reply[])                                       \
     {                                                                                              \
-        __VA_ARGS__, {0}                                                                           \
+        __VA_ARGS__,                                                                               \
+        {                                                                                          \
+        }                                                                                          \
     }
 
 /* Gives the remote a login. Returns the status of a challenge that names this token service. */
@@ -116,7 +118,7 @@ static void test_login__a_token_for_everybody_proves_nothing(void **state)
     const char *challenge = log_in(fixture, &fixture->other, "/jwt/auth", "");
 
     fixture->other.replies =
-        (const struct small_reply[]){{"GET /jwt/auth", NULL, "200 OK", TOKEN, 0}, {0}};
+        (const struct small_reply[]){{"GET /jwt/auth", NULL, "200 OK", TOKEN, 0}, {}};
     SERVE({"GET /v2/", "Bearer t", "200 OK", NAMES("\"public\""), 0},
           {"GET /v2/", NULL, challenge, NULL, 0});
     check_list(fixture, "", ERROR_UNAUTHORIZED, "auth_hosts");

@@ -33,7 +33,7 @@ static uint32_t below(uint32_t *state, uint32_t n)
 
 static struct challenge challenge_of(const char *header)
 {
-    struct challenge challenge = {0};
+    struct challenge challenge = {};
 
     challenge_read(bytes_of_string(header), &challenge);
     return challenge;
@@ -159,7 +159,7 @@ static void test_any_bytes__every_parser_ends_within_its_text(void **state)
     (void)state;
     for (int i = 0; i < ROUNDS; i++) {
         struct bytes junk = bytes_of(text, make_junk(&seed, text, sizeof text));
-        struct challenge challenge = {0};
+        struct challenge challenge = {};
         struct content_range range;
         struct bytes next = link_next(junk);
         uint64_t wait;

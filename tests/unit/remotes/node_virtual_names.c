@@ -42,7 +42,7 @@ static const struct route routes[] = {
     ROUTE(HTTP_GET_, "/v2/{name}/tags/list", ACCESS_PULL, say),
     ROUTE(HTTP_PUT_, "/v2/{name}/manifests/{reference}", ACCESS_PUSH, say),
     ROUTE(HTTP_DELETE_, "/v2/{name}/manifests/{reference}", ACCESS_DELETE, say),
-    {0},
+    {},
 };
 
 /* The body, or the status of an error. */

@@ -288,7 +288,7 @@ static void test_follow__only_a_lift_in_the_same_history_ends_a_quarantine(void 
 
     (void)state;
     for (unsigned seed = 1; seed <= 20; seed++) {
-        unsigned random = seed, cluster = 1, is_there = 0, copied_from[4] = {0};
+        unsigned random = seed, cluster = 1, is_there = 0, copied_from[4] = {};
         struct catalog_fixture site;
 
         site_init(&site);

@@ -137,7 +137,7 @@ static void add_step(struct fuzz *fuzz, struct catalog_fixture *fixture, struct 
     const struct cached_tag_update news = {.repository = name.repository,
                                            .tag = fuzz_tag(fuzz),
                                            .digest = fuzz_number(fuzz, 2) == 0 ? name.digest
-                                                                               : (struct digest){0},
+                                                                               : (struct digest){},
                                            .gone_ms = fuzz_number(fuzz, 3)};
     const struct command_id id = fixture_id(fixture);
     uint64_t which = fuzz_number(fuzz, 20);

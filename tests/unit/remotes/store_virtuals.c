@@ -349,7 +349,7 @@ static void any_step(struct fuzz *fuzz, struct catalog_fixture *fixture)
  * answers for it for ever. */
 static void check_owners_stay(uint64_t seed, const char *members, char hash[65])
 {
-    char owners[NAMES][VIRTUAL_NAME_MAX + 2] = {{0}};
+    char owners[NAMES][VIRTUAL_NAME_MAX + 2] = {};
     struct catalog_fixture fixture;
     struct fuzz fuzz;
 

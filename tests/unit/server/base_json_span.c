@@ -97,7 +97,7 @@ static void test_json_span__decodes_strings_in_place_like_the_parser(void **stat
                         json_bytes(json_array_get(tree, 0))));
         json_decref(tree);
     }
-    assert_int_equal(json_span_text(BYTES_LITERAL("\"a\\u20ac\""), (char[2]){0}, 2).size, 2);
+    assert_int_equal(json_span_text(BYTES_LITERAL("\"a\\u20ac\""), (char[2]){}, 2).size, 2);
 }
 
 static size_t allocated;

@@ -76,7 +76,7 @@ static void test_resolver__a_lookup_makes_nobody_wait(void **state)
     for (int i = 0; i < 3; i++) {
         assert_int_equal(resolver_get("slow.test:5100", out, &why), ERROR_BUSY);
     }
-    assert_int_equal(resolver_find("slow.test", 1, &(struct resolved){0}, &why), ERROR_BUSY);
+    assert_int_equal(resolver_find("slow.test", 1, &(struct resolved){}, &why), ERROR_BUSY);
     assert_true(fake_times_asked() <= 1); /* One thread, however often it is asked for. */
     fake_set_hanging(false);
     expect("slow.test:5100", "10.0.0.1:5100");

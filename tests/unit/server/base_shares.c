@@ -30,7 +30,7 @@ static void test_shares__each_account_leaves_an_eighth(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct shares shares = {0};
+        struct shares shares = {};
 
         for (size_t k = 0; k < 3; k++) {
             assert_int_equal(take_all(&shares, cases[i].capacity, accounts[k], cases[i].amount),

@@ -42,7 +42,7 @@ static bool is_own(void *data, const struct sockaddr *address)
     return false;
 }
 
-static const struct small_reply nothing[] = {{0}};
+static const struct small_reply nothing[] = {{}};
 
 static int open_fixture(void **state)
 {
@@ -165,7 +165,7 @@ static void test_order__says_which_name_was_refused_and_why(void **state)
          .body = "{\"status\":\"invalid\",\"identifier\":{\"type\":\"dns\",\"value\":"
                  "\"one.example\"},\"challenges\":[{\"type\":\"dns-01\"},{\"type\":\"http-01\","
                  "\"error\":{\"detail\":\"nobody answers\"}}]}"},
-        {0}};
+        {}};
 
     expect_end(fixture, replies, ERROR_DENIED, "one.example: nobody answers");
     assert_string_equal(buffer_string(&fixture->server.log),
@@ -182,7 +182,7 @@ static void test_order__takes_the_pause_that_the_authority_wants(void **state)
         {.request = "POST /order ",
          .status = "429 Too Many Requests\r\nRetry-After: 7200",
          .body = "{\"type\":\"urn:ietf:params:acme:error:rateLimited\",\"detail\":\"too many\"}"},
-        {0}};
+        {}};
 
     expect_end(fixture, replies, ERROR_DENIED, "too many");
     assert_int_equal(fixture->end.pause_ms, 7200 * 1000);
@@ -197,7 +197,7 @@ static void test_order__gives_up_where_each_nonce_is_refused(void **state)
         {.request = "POST /account ",
          .status = "400 Bad Request" NONCE "next",
          .body = "{\"type\":\"urn:ietf:params:acme:error:badNonce\",\"detail\":\"old nonce\"}"},
-        {0}};
+        {}};
 
     expect_end(fixture, replies, ERROR_DENIED, "old nonce");
 }
@@ -206,7 +206,7 @@ static void test_order__ends_with_what_is_no_authority(void **state)
 {
     struct fixture *fixture = *state;
     const struct small_reply page[] = {
-        {.request = "GET /dir ", .status = "200 OK", .body = "<html>"}, {0}};
+        {.request = "GET /dir ", .status = "200 OK", .body = "<html>"}, {}};
 
     expect_end(fixture, nothing, ERROR_DENIED, "status 404");
     expect_end(fixture, page, ERROR_PEER, "acme.directory");
@@ -234,7 +234,7 @@ static void test_order__is_placed_plainly_if_it_cannot_replace(void **state)
         {.request = "POST /order ",
          .status = "409 Conflict" NONCE "next",
          .body = "{\"type\":\"urn:ietf:params:acme:error:alreadyReplaced\"}"},
-        {0}};
+        {}};
     const char *payload;
 
     fixture->held_id = "a.b";
@@ -261,7 +261,7 @@ static void test_order__repeats_a_challenge_that_failed_but_is_pending(void **st
         {.request = "POST /account ", .status = fixture->account, .body = "{}"},
         {.request = "POST /order ", .status = fixture->placed, .body = fixture->parts},
         {.request = "POST /", .status = "200 OK\r\nRetry-After: 1" NONCE "next", .body = pending},
-        {0}};
+        {}};
 
     snprintf(pending, sizeof pending,
              "{\"status\":\"pending\",\"identifier\":{\"value\":\"one.example\"},\"challenges\":[{"
@@ -289,7 +289,7 @@ static void test_order__repeats_a_step_after_a_passing_failure(void **state)
         {.request = "GET /dir ", .status = "", .body = fixture->urls},
         {.request = "GET /nonce ", .status = "204 No Content" NONCE "one"},
         {.request = "POST /account ", .status = "502 Bad Gateway", .body = "<title>No route"},
-        {0}};
+        {}};
 
     place(fixture, replies);
     (void)payload_after(fixture, "GET /dir\n");
@@ -311,7 +311,7 @@ static void test_order__needs_the_secret_only_for_a_new_account(void **state)
         {.request = "GET /dir ", .status = "200 OK", .body = fixture->urls},
         {.request = "GET /nonce ", .status = "204 No Content" NONCE "one"},
         {.request = "POST /account ", .status = fixture->account, .body = "{}"},
-        {0}};
+        {}};
 
     fixture->secret_id = "id";
     place(fixture, replies);
@@ -330,7 +330,7 @@ static void test_order__asks_for_advice_where_there_is_any(void **state)
         {.request = "GET /dir ", .status = "200 OK", .body = fixture->urls},
         {.request = "GET /advice/a.b ", .status = "200 OK\r\nRetry-After: 600", .body = "{}"},
         {.request = "GET /advice/a.page ", .status = "200 OK", .body = "<html>"},
-        {0}};
+        {}};
 
     fixture->only_asks = true;
     fixture->held_id = "a.b";
@@ -349,7 +349,7 @@ static void test_order__asks_for_advice_where_there_is_any(void **state)
 static void test_order__can_be_cancelled(void **state)
 {
     struct fixture *fixture = *state;
-    const struct small_reply silent[] = {{.request = "GET /dir "}, {0}};
+    const struct small_reply silent[] = {{.request = "GET /dir "}, {}};
 
     place(fixture, silent);
     while (fixture->server.log.size == 0) {

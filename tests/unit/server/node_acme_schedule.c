@@ -83,7 +83,7 @@ static bool read_window(const char *start, const char *end, struct advice *advic
 
 static void test_advice__needs_a_window_that_ends_after_it_begins(void **state)
 {
-    struct advice advice = {0};
+    struct advice advice = {};
 
     (void)state;
     assert_true(

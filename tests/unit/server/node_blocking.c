@@ -15,7 +15,7 @@ static const struct small_reply replies[] = {
     {"GET /text ", "X-Mark: 7", "200 OK", "marked", 0},
     {"GET /text ", NULL, "200 OK\r\nA: one\r\nA: two", "0123456789", 0},
     {"DELETE /text ", NULL, "202 Accepted", NULL, 0},
-    {0},
+    {},
 };
 
 struct fixture {
@@ -94,7 +94,7 @@ static void test_blocking__keeps_the_connection_and_forgets_the_request(void **s
     blocking_method(fixture->http, "DELETE", NULL);
     blocking_header(fixture->http, "X-Mark: %d", 7);
     assert_int_equal(run(fixture, 100), 202);
-    begin(fixture, "/text", (struct blocking_request){0});
+    begin(fixture, "/text", (struct blocking_request){});
     assert_int_equal(run(fixture, 100), 200);
     assert_string_equal(buffer_string(&fixture->answer), "0123456789");
     assert_string_equal(blocking_answer_header(fixture->http, "A", 1), "two");
@@ -108,7 +108,7 @@ static void test_blocking__fails_on_a_body_over_the_limit(void **state)
 {
     struct fixture *fixture = *state;
 
-    begin(fixture, "/text", (struct blocking_request){0});
+    begin(fixture, "/text", (struct blocking_request){});
     assert_int_equal(run(fixture, 5), 0);
     assert_int_equal(buffer_status(&fixture->answer), ERROR_TOO_LARGE);
 }
@@ -133,7 +133,7 @@ static void test_blocking__uses_no_proxy_for_this_machine(void **state)
     snprintf(proxy, sizeof proxy, "http://127.0.0.1:%u", fixture->server.port);
     assert_int_equal(setenv("http_proxy", proxy, 1), 0);
     assert_int_equal(setenv("no_proxy", "example.org", 1), 0);
-    begin(fixture, "/text", (struct blocking_request){0});
+    begin(fixture, "/text", (struct blocking_request){});
     assert_int_equal(run(fixture, 100), 200);
     assert_true(url_is_local("https://localhost:5000/v2/"));
     assert_false(url_is_local("https://localhost.example.com/"));

@@ -126,7 +126,7 @@ static const struct route routes[] = {
     ROUTE(HTTP_GET_, "/short", ACCESS_PUBLIC, short_of),
     ROUTE(HTTP_GET_, "/v2/{name}/x", ACCESS_PULL, name),
     ROUTE(HTTP_GET_, "/admin", ACCESS_PEER, hello),
-    {0},
+    {},
 };
 
 /* --- requests that must be refused ------------------------------------------------------------ */

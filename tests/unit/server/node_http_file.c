@@ -100,7 +100,7 @@ static const struct route routes[] = {
     ROUTE(HTTP_GET_, "/cold", ACCESS_PUBLIC, cold_file),
     ROUTE(HTTP_GET_, "/checked", ACCESS_PUBLIC, checked_file),
     ROUTE(HTTP_GET_, "/long", ACCESS_PUBLIC, long_file),
-    {0},
+    {},
 };
 
 /* --- tests ------------------------------------------------------------------------------------ */

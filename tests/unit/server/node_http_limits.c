@@ -46,7 +46,7 @@ static const struct route routes[] = {
     ROUTE(HTTP_GET_, "/hello", ACCESS_PUBLIC, hello),
     ROUTE(HTTP_GET_, "/limited", ACCESS_LOGIN, hello),
     ROUTE(HTTP_PUT_, "/echo", ACCESS_PUBLIC, echo),
-    {0},
+    {},
 };
 
 static void test_parser__limits(void **state)

@@ -37,7 +37,7 @@ static const struct route routes[] = {
     ROUTE(HTTP_GET_ | HTTP_POST_, "/v2/push", ACCESS_PUBLIC, push),
     ROUTE(HTTP_GET_, "/v2/", ACCESS_PUBLIC, unauthorized),
     ROUTE(HTTP_GET_, "/token", ACCESS_PUBLIC, ready),
-    {0},
+    {},
 };
 
 static void test_balancers__each_health_check_gets_its_answer(void **state)

@@ -115,7 +115,7 @@ static void run_ca_history(unsigned seed)
     char bundle[200], directory[200];
     const struct ca_source source = {bundle, directory, .is_lazy = seed % 2 == 0};
     unsigned in_bundle = 0, in_directory = 0, before = 0;
-    struct ca_store held = {0};
+    struct ca_store held = {};
 
     random_state = seed;
     test_directory_make(&scratch);

@@ -16,7 +16,7 @@ static const struct route blobs[] = {
     ROUTE(HTTP_POST_, "/v2/{name}/blobs/uploads/", ACCESS_PUSH, handler),
     ROUTE(HTTP_GET_, "/v2/{name}/blobs/uploads/{id}", ACCESS_PUSH, handler),
     ROUTE(HTTP_PATCH_ | HTTP_PUT_, "/v2/{name}/blobs/uploads/{id}", ACCESS_PUSH, handler),
-    {0},
+    {},
 };
 
 static const struct route *const tables[] = {routes_manifests, blobs, NULL};

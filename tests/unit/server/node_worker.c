@@ -100,9 +100,8 @@ static void get_now(struct exchange *exchange)
     exchange_answer(exchange, 200, NULL, BYTES_NONE);
 }
 
-static const struct route routes[] = {{HTTP_GET_, "/slow", ACCESS_PUBLIC, get_slow},
-                                      {HTTP_GET_, "/now", ACCESS_PUBLIC, get_now},
-                                      {0}};
+static const struct route routes[] = {
+    {HTTP_GET_, "/slow", ACCESS_PUBLIC, get_slow}, {HTTP_GET_, "/now", ACCESS_PUBLIC, get_now}, {}};
 static const struct route *const tables[] = {routes, NULL};
 
 static void step_done_cb(struct worker *worker)

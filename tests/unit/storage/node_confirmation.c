@@ -44,7 +44,7 @@ static void confirmed_cb(void *data, const struct copy_evidence *evidence, const
 
 static struct confirmation *confirm(struct bytes content, struct confirmation_options options)
 {
-    verdict = (struct verdict){0};
+    verdict = (struct verdict){};
     options.worker = &scripted.worker;
     options.digest = scripted_digest(content);
     options.cb = confirmed_cb;
@@ -605,7 +605,7 @@ static void removal_checked_cb(void *data, enum error error, const struct reason
 
 static void check_removal(bool is_down, uint64_t until_ms)
 {
-    removal = (struct removal){0};
+    removal = (struct removal){};
     removal_check_start(&(struct removal_check_options){.worker = &scripted.worker,
                                                         .member = 1,
                                                         .is_down = is_down,

@@ -96,7 +96,7 @@ static void open_cluster(const struct push *push)
     if (push->is_disk_full) {
         scripted_fill_disk();
     }
-    report = (struct report){0};
+    report = (struct report){};
 }
 
 static const char *staged_id(uint64_t member)
@@ -492,7 +492,7 @@ static void start_sending(struct bytes content, struct bytes source)
 {
     const struct digest digest = scripted_digest(content);
 
-    report = (struct report){0};
+    report = (struct report){};
     copy_send_start(&sending, &scripted.worker, 2, &digest, source, sent_cb);
 }
 
@@ -655,7 +655,7 @@ static void test_replicate__a_new_copy_is_reported_if_the_proposal_names_no_hold
     struct replicate request;
 
     (void)state;
-    open_cluster(&(struct push){0});
+    open_cluster(&(struct push){});
     scripted_record(content, 0, "123");
     start_replicating(&request, content);
     scripted_settle();
@@ -686,7 +686,7 @@ static void test_replicate__checks_share_a_few_jobs_of_the_pool(void **state)
     struct replicate requests[7];
 
     (void)state;
-    open_cluster(&(struct push){0});
+    open_cluster(&(struct push){});
     for (size_t i = 0; i < 7; i++) {
         scripted_record(text_of(contents[i]), 0, "23");
         start_replicating(&requests[i], text_of(contents[i]));
@@ -730,7 +730,7 @@ static void test_setting__a_push_does_not_wait_for_a_newcomer(void **state)
 
     (void)state;
     scripted_open("-");
-    assert_int_equal(site_join_only(&scripted.fixture, 2, (struct label_change){0}), OK);
+    assert_int_equal(site_join_only(&scripted.fixture, 2, (struct label_change){}), OK);
     found = replication_setting_of(&scripted.worker, BYTES_NONE);
     assert_true(found.copies == 2 && found.write_quorum == 1);
     scripted_close();

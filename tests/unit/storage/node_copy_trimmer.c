@@ -46,7 +46,7 @@ void confirmation_cancel(struct confirmation *confirmation)
 /* holders lists the members whose copies were read. With NULL, the confirmation fails. */
 static void end_confirmation(struct confirmation *confirmation, const char *holders)
 {
-    struct copy_evidence evidence = {0};
+    struct copy_evidence evidence = {};
 
     evidence.n_holders = scripted_ids(holders, evidence.holders);
     confirmation->is_open = false;
@@ -312,7 +312,7 @@ static void test_sweep__removes_only_what_this_node_released(void **state)
 
 static void test_sweep__goes_beyond_one_batch(void **state)
 {
-    struct digest last = {0};
+    struct digest last = {};
     size_t last_number = 0;
 
     (void)state;

@@ -90,7 +90,7 @@ static void set_held(size_t i, bool is_held)
 static void open_node(const char *blobs)
 {
     scripted_log_open("--");
-    around = (struct surroundings){0};
+    around = (struct surroundings){};
     for (size_t i = 0; blobs[i] != '\0'; i++) {
         assert_int_equal(fixture_blob(&scripted.fixture, SCRIPTED_REPOSITORY, texts[i]), OK);
         if (blobs[i] == 'g' || blobs[i] == 'd') {

@@ -265,7 +265,7 @@ static int setup(void **state)
     node.now_ms = 1000;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_10);
-    site_join(&fixture, OTHER, (struct label_change){0});
+    site_join(&fixture, OTHER, (struct label_change){});
     test_directory_make(&node.directory);
     assert_int_equal(blob_store_open(node.directory.path, &node.content.blobs, NULL), OK);
     assert_int_equal(uv_loop_init(&node.worker.loop), 0);

@@ -149,7 +149,7 @@ static void open_catalog(unsigned level)
     catalog_close(fixture.catalog);
     fixture_add_rows(&fixture, promotion_commands, promotion_commands_n);
     fixture_open(&fixture);
-    site_join(&fixture, 2, (struct label_change){0});
+    site_join(&fixture, 2, (struct label_change){});
     MUST(command_untagged_lifetime_put, ADMIN, text_of("dev/**"), LIFETIME_MIN_MS);
     worker.catalog = fixture.catalog;
     steady_lead_ms = agreed_lead_ms = 0;

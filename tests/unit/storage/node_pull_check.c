@@ -59,7 +59,7 @@ static void ask_bucket(struct worker *worker, struct cold_sample *sample)
 static struct verdict propose(void)
 {
     struct buffer command = fixture_command();
-    struct verdict verdict = {0};
+    struct verdict verdict = {};
     struct unpacker in;
     struct digest hash;
 
@@ -96,7 +96,7 @@ static void start_check(void)
 {
     struct catalog_txn txn;
 
-    outcome = (struct verdict){0};
+    outcome = (struct verdict){};
     catalog_read(fixture->catalog, &txn);
     check = pull_check_make(&scripted.worker, &txn, &plan.promotion, &plan.evaluation);
     catalog_read_end(&txn);

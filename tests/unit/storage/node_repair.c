@@ -45,7 +45,7 @@ static void open_repair(const char *members, struct repair_options options)
 
 static void open_standby(const char *members)
 {
-    open_repair(members, (struct repair_options){0});
+    open_repair(members, (struct repair_options){});
     scripted.self.id = 4;
 }
 
@@ -167,7 +167,7 @@ static void test_repair__reports_only_the_copies_that_it_has_made(void **state)
 {
     (void)state;
     for (size_t bad = 0; bad < 2; bad++) {
-        open_repair("---", (struct repair_options){0});
+        open_repair("---", (struct repair_options){});
         add_range(0, 2, "2");
         scripted_log_run(TICK_MS);
         assert_false(is_listed(0) || is_listed(1));
@@ -204,7 +204,7 @@ static void test_repair__asks_the_holders_in_order_and_those_that_are_down_last(
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct member_list asked = {""};
 
-        open_repair("----", (struct repair_options){0});
+        open_repair("----", (struct repair_options){});
         scripted.down = rows[i].down;
         scripted_record(scripted_numbered(0), scripted_slot(rows[i].order), rows[i].holders);
         scripted_pass(TICK_MS);
@@ -238,7 +238,7 @@ static void test_repair__runs_a_limited_number_of_fetches(void **state)
 static void test_repair__fetches_once_what_is_requested_again(void **state)
 {
     (void)state;
-    open_repair("---", (struct repair_options){0});
+    open_repair("---", (struct repair_options){});
     add_range(0, 6, "2");
     scripted_pass(TICK_MS);
     for (size_t i = 0; i < 6; i++) {
@@ -253,7 +253,7 @@ static void test_repair__fetches_once_what_is_requested_again(void **state)
 static void test_repair__a_walk_that_fills_the_queue_goes_on_where_it_stopped(void **state)
 {
     (void)state;
-    open_repair("---", (struct repair_options){0});
+    open_repair("---", (struct repair_options){});
     add_range(0, QUEUE_MAX + 1, "2");
     scripted_pass(TICK_MS);
     refuse_all();
@@ -298,7 +298,7 @@ static void test_repair__takes_a_missing_file_out_of_the_log(void **state)
 {
     (void)state;
     for (const struct loss *row = losses; row < losses + sizeof losses / sizeof losses[0]; row++) {
-        open_repair("----", (struct repair_options){0});
+        open_repair("----", (struct repair_options){});
         scripted_record(scripted_numbered(0), scripted_slot(row->order), row->holders);
         if (row->has_file) {
             scripted_write_file(scripted_numbered(0));
@@ -322,7 +322,7 @@ static void test_repair__does_not_report_the_loss_of_a_file_that_is_back(void **
 {
     (void)state;
     for (unsigned back = 0; back < 4; back++) { /* One bit for each of two blobs. */
-        open_repair("---", (struct repair_options){0});
+        open_repair("---", (struct repair_options){});
         add_range(0, 3, "12");
         repair_note_holder(repair, 3, digest_at(2), scripted.fixture.time_ms);
         scripted_pass(TICK_MS);
@@ -346,7 +346,7 @@ static void test_repair__does_not_report_the_loss_of_a_file_that_is_back(void **
 static void test_repair__repeats_what_the_log_has_not_heard(void **state)
 {
     (void)state;
-    open_repair("---", (struct repair_options){0});
+    open_repair("---", (struct repair_options){});
     add(0, "1");
     add(1, "2");
     scripted_pass(TICK_MS);
@@ -364,7 +364,7 @@ static void test_repair__proposes_nothing_while_the_node_stops(void **state)
 {
     (void)state;
     for (int is_stopping = 0; is_stopping <= 1; is_stopping++) {
-        open_repair("---", (struct repair_options){0});
+        open_repair("---", (struct repair_options){});
         add(0, "1");
         repair_note_missing(repair, digest_at(0));
         blob_store_note_missing(scripted.content.blobs, digest_at(0));
@@ -382,7 +382,7 @@ static void test_repair__a_close_begins_no_further_report(void **state)
     bool is_closed = false;
 
     (void)state;
-    open_repair("---", (struct repair_options){0});
+    open_repair("---", (struct repair_options){});
     add(0, "1");
     repair_note_holder(repair, 2, digest_at(0), scripted.fixture.time_ms);
     repair_note_holder(repair, 3, digest_at(0), scripted.fixture.time_ms);
@@ -396,7 +396,7 @@ static void test_repair__a_close_begins_no_further_report(void **state)
 static void test_repair__is_behind_at_half_of_either_queue(void **state)
 {
     (void)state;
-    open_repair("---", (struct repair_options){0});
+    open_repair("---", (struct repair_options){});
     for (size_t i = 0; i < QUEUE_MAX / 2; i++) {
         assert_false(repair_is_behind(repair));
         repair_request(repair, digest_at(i));
@@ -446,7 +446,7 @@ static void stream_an_upload(void)
 static void test_pushed__waits_for_uploads_here_unless_it_has_only_one_copy(void **state)
 {
     (void)state;
-    open_repair("---", (struct repair_options){0});
+    open_repair("---", (struct repair_options){});
     add_large(0, 8 * MEBIBYTE, IDS(2, 3));
     add_large(1, 8 * MEBIBYTE, IDS(2, 3));
     site_hold(&scripted.fixture, 3, digest_at(1), false);
@@ -463,7 +463,7 @@ static void test_pushed__waits_for_uploads_here_unless_it_has_only_one_copy(void
 static void test_pushed__gives_way_to_a_late_walk_but_a_reader_does_not(void **state)
 {
     (void)state;
-    open_repair("---", (struct repair_options){0});
+    open_repair("---", (struct repair_options){});
     add(0, "2");
     scripted_pass(TICK_MS + WALK_MS + RETRY_MS);
     add_range(1, 3, "2");
@@ -505,7 +505,7 @@ static void test_pushed__does_not_wait_for_a_walk_that_waits_for_moves(void **st
 static void test_moves__wait_for_repairs_and_come_a_few_at_a_time(void **state)
 {
     (void)state;
-    open_repair("----", (struct repair_options){0});
+    open_repair("----", (struct repair_options){});
     add(0, "2");
     for (size_t i = 1; i <= 3; i++) {
         add_large(i, 16 * MEBIBYTE, IDS(2, 3, 4));
@@ -575,7 +575,7 @@ static void test_rates__all_paused_fetches_go_on(void **state)
 static void test_status__counts_what_is_still_missing(void **state)
 {
     (void)state;
-    open_repair("---", (struct repair_options){0});
+    open_repair("---", (struct repair_options){});
     add_range(0, 3, "2");
     add(3, "");
     scripted_pass(TICK_MS);
@@ -594,7 +594,7 @@ static void test_status__shows_a_write_failure_until_the_copy_is_not_due(void **
     char uploads[128];
 
     (void)state;
-    open_repair("---", (struct repair_options){0});
+    open_repair("---", (struct repair_options){});
     snprintf(uploads, sizeof uploads, "%s/uploads", scripted.directory.path);
     assert_int_equal(rmdir(uploads), 0);
     add(0, "2");

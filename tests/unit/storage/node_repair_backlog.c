@@ -25,7 +25,7 @@ void repair_status(struct repair *repair, struct repair_status *out)
 static void open_backlog(void)
 {
     scripted_log_open("---");
-    status = (struct repair_status){0};
+    status = (struct repair_status){};
     repair_backlog_init(&backlog, &scripted.worker);
 }
 

@@ -43,7 +43,7 @@ static void open_node(void)
 
     scripted_log_open("---");
     scripted.content.cold = &cold;
-    limit = (struct transfer_limit){0};
+    limit = (struct transfer_limit){};
     fetch = (struct repair_fetch){.limit = &limit, .parts = &parts};
     download = NULL;
     result.n = 0;

@@ -137,7 +137,7 @@ static void test_get__goes_on_where_it_was_cut_but_only_in_the_same_object(void 
         {"GET /b/new", "range: bytes=4-9", "206 Part\r\nETag: b\r\nContent-Range: bytes 4-9/10",
          "abcdef", 0},
         {"GET /b/", NULL, "200 OK\r\nETag: a", "0123456789", 4},
-        {0}};
+        {}};
 
     (void)state;
     start("", replies);
@@ -149,8 +149,7 @@ static void test_get__goes_on_where_it_was_cut_but_only_in_the_same_object(void 
 
 static void test_get__passes_on_no_byte_outside_of_its_range(void **state)
 {
-    static const struct small_reply replies[] = {{"GET /b/k", NULL, "200 OK", "0123456789", 0},
-                                                 {0}};
+    static const struct small_reply replies[] = {{"GET /b/k", NULL, "200 OK", "0123456789", 0}, {}};
 
     (void)state;
     start("", replies);
@@ -167,7 +166,7 @@ static void test_send__repeats_only_what_may_pass(void **state)
         {"GET /b/busy", NULL, "503 Busy", "<Error><Code>SlowDown</Code></Error>", 0},
         {"GET /b/closed", NULL, "403 No", NULL, 0},
         {"GET /b/silent", NULL, NULL, NULL, 0},
-        {0}};
+        {}};
 
     (void)state;
     start("", replies);
@@ -199,7 +198,7 @@ static void test_send__an_urgent_request_ignores_a_long_retry_after(void **state
 
     (void)state;
     start("",
-          (const struct small_reply[]){{"GET", NULL, "503 No\r\nRetry-After: 60", NULL, 0}, {0}});
+          (const struct small_reply[]){{"GET", NULL, "503 No\r\nRetry-After: 60", NULL, 0}, {}});
     run(&(struct s3_ask){.operation = S3_GET, .key = "k", .tries = 2, .is_urgent = true},
         &(struct s3_events){.done = done_cb});
     assert_int_equal(asked("GET"), 2);
@@ -227,7 +226,7 @@ static void test_list__tells_archived_objects_from_restored_ones(void **state)
         {"GET", "x-amz-optional-object-attributes: RestoreStatus", "200 OK",
          LIST("<RestoreStatus><RestoreExpiryDate>2030</RestoreExpiryDate></RestoreStatus>"), 0},
         {"GET", NULL, "200 OK", LIST(""), 0},
-        {0}};
+        {}};
 
     (void)state;
     start("", replies);
@@ -240,7 +239,7 @@ static void test_list__tells_archived_objects_from_restored_ones(void **state)
 static void test_get__gives_up_after_two_silences(void **state)
 {
     (void)state;
-    start("", (const struct small_reply[]){{"GET /b/", NULL, NULL, NULL, 0}, {0}});
+    start("", (const struct small_reply[]){{"GET /b/", NULL, NULL, NULL, 0}, {}});
     assert_int_equal(get("k", 0, 0), S3_UNAVAILABLE);
     assert_true(world.request.is_silent);
     assert_int_equal(world.counts.requests[S3_GET][S3_UNAVAILABLE], 2);
@@ -249,7 +248,7 @@ static void test_get__gives_up_after_two_silences(void **state)
 static void test_credentials__of_a_file_count_from_the_next_request_on(void **state)
 {
     static const struct small_reply replies[] = {
-        {"GET /b/k", "=second/", "200 OK", "x", 0}, {"GET", NULL, "403 No", NULL, 0}, {0}};
+        {"GET /b/k", "=second/", "200 OK", "x", 0}, {"GET", NULL, "403 No", NULL, 0}, {}};
 
     (void)state;
     start("", replies);
@@ -278,7 +277,7 @@ static bool link_has(const char *text)
 static void test_credentials__of_a_file_are_read_in_the_background(void **state)
 {
     (void)state;
-    start("", (const struct small_reply[]){{"GET /b/k", NULL, "200 OK", "x", 0}, {0}});
+    start("", (const struct small_reply[]){{"GET /b/k", NULL, "200 OK", "x", 0}, {}});
     assert_int_equal(get("k", 0, 0), S3_OK);
     write_file("second:secret", 0600);
     assert_true(link_has("=first"));
@@ -296,7 +295,7 @@ static void test_credentials__of_a_program_are_kept_until_they_are_refused(void 
         {"GET /b/old", "=first/", "200 OK", "x", 0},
         {"GET", NULL, "400 No",
          "<Error><Code>ExpiredToken</Code><Message>a-long-token</Message></Error>", 0},
-        {0}};
+        {}};
 
     (void)state;
     start("", replies);
@@ -313,7 +312,7 @@ static void test_credentials__of_a_program_are_kept_until_they_are_refused(void 
 static void test_credentials__that_have_expired_are_not_sent(void **state)
 {
     (void)state;
-    start("", (const struct small_reply[]){{0}});
+    start("", (const struct small_reply[]){{}});
     write_file("#!/bin/sh\necho "
                "'{\"AccessKeyId\":\"a\",\"SecretAccessKey\":\"s\",\"Expiration\":\"2001-01-01T00:"
                "00:00Z\"}'",
@@ -330,7 +329,7 @@ static void test_role__of_an_instance_takes_a_session(void **state)
         {ROLES " ", "metadata-token: session\r", "200 OK", "registry\n", 0},
         {ROLES "registry ", "metadata-token: session\r", "200 OK", KEYS_JSON("first"), 0},
         {"GET /b/k", "x-amz-security-token: a-long-token\r", "200 OK", "x", 0},
-        {0}};
+        {}};
 
     (void)state;
     start("instance", replies);
@@ -349,7 +348,7 @@ static void test_role__of_an_instance_is_used_after_its_end(void **state)
          "00Z\"}",
          0},
         {"GET /b/k", "=a/", "200 OK", "x", 0},
-        {0}};
+        {}};
 
     (void)state;
     start("instance", replies);
@@ -366,7 +365,7 @@ static void test_role__of_a_container_is_renewed(void **state)
     static const struct small_reply replies[] = {
         {"GET /v2/keys ", "Authorization: first:secret\r", "200 OK", keys, 0},
         {"GET /b/k", "=first/", "200 OK", "x", 0},
-        {0}};
+        {}};
     char end[CLOCK_TEXT_MAX];
 
     (void)state;
@@ -403,7 +402,7 @@ static void test_role__tells_why_its_service_refuses(void **state)
     };
 
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        const struct small_reply replies[] = {{"", NULL, rows[i].status, rows[i].body, 0}, {0}};
+        const struct small_reply replies[] = {{"", NULL, rows[i].status, rows[i].body, 0}, {}};
 
         start(rows[i].role, replies);
         assert_int_equal(setenv("AWS_ROLE_ARN", "arn:a/b", 1), 0);
@@ -429,11 +428,11 @@ static void test_role__asks_again_after_a_passing_failure(void **state)
 {
     static struct small_reply good[] = {{"GET /b/k", "=first/", "200 OK", "x", 0},
                                         {"GET / ", NULL, "200 OK", KEYS_JSON("first"), 0},
-                                        {0}};
+                                        {}};
     static const char *const failures[] = {"503 Busy", "429 Slow", ""};
 
     for (size_t i = 0; i < sizeof failures / sizeof failures[0]; i++) {
-        const struct small_reply bad[] = {{"GET / ", NULL, failures[i], NULL, 0}, {0}};
+        const struct small_reply bad[] = {{"GET / ", NULL, failures[i], NULL, 0}, {}};
         uv_check_t check = {.data = good};
 
         start("container", bad);
@@ -447,7 +446,7 @@ static void test_role__asks_again_after_a_passing_failure(void **state)
 static void test_role__without_its_variables_asks_nobody(void **state)
 {
     (void)state;
-    start("web-identity", (const struct small_reply[]){{0}});
+    start("web-identity", (const struct small_reply[]){{}});
     assert_int_equal(get("k", 0, 0), S3_REFUSED);
     assert_string_equal(world.why.text,
                         "bucket_role web-identity: set AWS_ROLE_ARN in the node's environment");

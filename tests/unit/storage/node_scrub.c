@@ -61,7 +61,7 @@ static void scrub_begin(struct scrubber *scrubber)
 /* Until the pass has read n blobs, or is over. */
 static struct scrub_pass scrub_wait_for(struct scrubber *scrubber, uint64_t n)
 {
-    struct scrub_status status = {0};
+    struct scrub_status status = {};
 
     for (int i = 0; i < POLLS_MAX; i++) {
         scrub_status(scrubber->scrub, &status);

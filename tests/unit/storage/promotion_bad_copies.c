@@ -32,7 +32,7 @@ static void test_bad_copies__leave_a_record_each(void **state)
                                       {digest_of_text("two"), true}};
     struct audit_record record;
     struct catalog_txn txn;
-    struct seen seen = {0};
+    struct seen seen = {};
 
     assert_int_equal(fixture_blob(fixture, "dev/a", "one"), OK);
     assert_int_equal(fixture_blob(fixture, "dev/a", "two"), OK);

@@ -181,7 +181,7 @@ static struct shop_result commit_checked(const struct digest *checked)
 static void test_storage__only_the_checked_plan_is_committed(void **state)
 {
     char memory[PROMOTION_ID_SIZE + 1];
-    const struct digest none = {0};
+    const struct digest none = {};
     struct promotion promotion;
     struct catalog_txn txn;
     struct digest plan;
@@ -262,7 +262,7 @@ static void test_storage__the_target_decides_how_many_copies_are_enough(void **s
         unsigned copies = 0;
 
         begin(LEVEL_8, rows[i].has_bucket);
-        site_join(&fixture, 3, (struct label_change){0});
+        site_join(&fixture, 3, (struct label_change){});
         site_hold(&fixture, 3, &manifest, true);
         set_setting("test/**", (struct replication_setting){3, rows[i].write_quorum, STORE_DISK});
         while (shop_commit(&fixture, "A").status != OK && copies < 3) {
@@ -279,7 +279,7 @@ static void test_storage__a_high_quorum_does_not_count_below_its_level(void **st
 {
     (void)state;
     begin(LEVEL_7, true);
-    site_join(&fixture, 3, (struct label_change){0});
+    site_join(&fixture, 3, (struct label_change){});
     set_setting("test/**", (struct replication_setting){3, 3, STORE_DISK});
     assert_int_equal(shop_commit(&fixture, "A").status, OK);
 }

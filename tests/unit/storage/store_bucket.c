@@ -751,7 +751,7 @@ static void test_unreadable__can_be_listed_in_pages(void **state)
     (void)state;
     begin_rewritten();
     MUST(command_bucket_unreadable, 1, NAME(13), &(struct object_fault){.cause = FAULT_ARCHIVED});
-    assert_int_equal(READ(count_unreadable_after(&(struct digest){0})), 1);
+    assert_int_equal(READ(count_unreadable_after(&(struct digest){})), 1);
     assert_int_equal(READ(count_unreadable_after(&layer)), 0);
     fixture_end(&fixture);
 }

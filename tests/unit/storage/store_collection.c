@@ -329,7 +329,7 @@ static uint64_t watch_until(struct grace_watch *watch, uint64_t from_ms, uint64_
  * for a grace period does, whoever led. */
 static void test_watch_of_a_start(void **state)
 {
-    struct grace_watch watch = {0};
+    struct grace_watch watch = {};
     uint64_t begin_ms = 1000;
 
     (void)state;
@@ -345,7 +345,7 @@ static void test_watch_of_a_start(void **state)
  * than a grace period ago; then, with no jump after it, the new time holds. */
 static void test_watch_of_a_jump(void **state)
 {
-    struct grace_watch watch = {0};
+    struct grace_watch watch = {};
     uint64_t jump_ms = 1000 + 10 * GRACE_MS, granted_ms = jump_ms - LOOK_MS, now_ms, end_ms;
 
     (void)state;
@@ -365,7 +365,7 @@ static void test_watch_of_a_jump(void **state)
  * the same look counts by the time from before. */
 static void test_watch_of_a_quiet_log(void **state)
 {
-    struct grace_watch watch = {0};
+    struct grace_watch watch = {};
     uint64_t now_ms, last_ms = 1000 + 2 * GRACE_MS, end_ms = last_ms + 10 * GRACE_MS;
 
     (void)state;
@@ -552,7 +552,7 @@ static void test_commands__keep_their_limits(void **state)
 static void test_watch__confirms_nothing_before_the_log_began(void **state)
 {
     const uint64_t began_ms = 10 * GRACE_MS;
-    struct grace_watch watch = {0};
+    struct grace_watch watch = {};
 
     (void)state;
     for (uint64_t log_ms = 1; log_ms <= 2 * GRACE_MS + 1; log_ms += LOOK_MS) {

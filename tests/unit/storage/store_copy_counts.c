@@ -31,7 +31,7 @@ static void begin(uint64_t n_members)
 
     content_fixture_init(&fixture, LEVEL_8);
     for (uint64_t id = 2; id <= n_members; id++) {
-        site_join(&fixture, id, (struct label_change){0});
+        site_join(&fixture, id, (struct label_change){});
     }
     catalog_read(fixture.catalog, &txn);
     catalog_placement(&txn, &placement);
@@ -134,7 +134,7 @@ static void test_copy__of_a_former_member_neither_counts_nor_needs_a_substitute(
     assert_true(READ(copy_may_go(&txn, &blob, 1, COPY_REMOVAL, &evidence)));
     assert_int_equal(site_remove_member(&fixture, 3), OK);
     assert_false(READ(copy_may_go(&txn, &blob, 1, COPY_REMOVAL, &evidence)));
-    assert_true(READ(copy_may_go(&txn, &blob, 3, COPY_REMOVAL, &(struct copy_evidence){0})));
+    assert_true(READ(copy_may_go(&txn, &blob, 3, COPY_REMOVAL, &(struct copy_evidence){})));
     fixture_end(&fixture);
 }
 
@@ -423,7 +423,7 @@ static void test_site__lacks_what_exists_only_elsewhere(void **state)
         {{"on both of its disks", {3, 4}}, 0, 0, 0},
         {{"on one of its disks", {1, 3}}, 0, 1, 0},
         {{"only in the other site", {1, 2}}, 1, 1, 0},
-        {{"only in the bucket, but wanted on disks", {0}, STORE_BOTH}, 1, 1, 0},
+        {{"only in the bucket, but wanted on disks", {}, STORE_BOTH}, 1, 1, 0},
         {{"cold", {1}, STORE_BUCKET}, 0, 0, 1},
         {{"in the log", {1}, .is_unfiled = true}, 0, 0, 0},
         {{"lost everywhere", {9}}, 0, 0, 0},
@@ -454,7 +454,7 @@ static void test_proof__counts_while_it_is_recent_and_from_the_active_site(void 
     content_run(&fixture, note_proof, &(uint64_t){3});
     assert_int_equal(READ(catalog_proven_copies(&txn, &layer, proven_ms)), 1);
     assert_int_equal(READ(catalog_proven_copies(&txn, &layer, proven_ms + 1)), 0);
-    site_join(&fixture, 102, (struct label_change){0}); /* It replaces the member 2. */
+    site_join(&fixture, 102, (struct label_change){}); /* It replaces the member 2. */
     assert_int_equal(READ(catalog_proven_copies(&txn, &layer, proven_ms)), 0);
     fixture_end(&fixture);
 }
@@ -508,7 +508,7 @@ static void test_movement__counts_the_copies_that_members_would_have_to_fetch(vo
         content_run(&fixture, add_content, &content);
         expected += count_new_holders(&present, &future, &content);
     }
-    content_run(&fixture, add_content, &(struct situation){"cold", {0}, STORE_BUCKET});
+    content_run(&fixture, add_content, &(struct situation){"cold", {}, STORE_BUCKET});
     assert_true(expected > 0);
     assert_int_equal(READ(catalog_count_movement(&txn, &future, 2).bytes), expected * LARGE);
     fixture_end(&fixture);

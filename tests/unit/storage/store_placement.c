@@ -125,7 +125,7 @@ static void test_placement__place_goes_with_the_name(void **state)
 
 static void test_placement__uploads_spread_over_the_slots(void **state)
 {
-    unsigned count[16] = {0};
+    unsigned count[16] = {};
 
     (void)state;
     for (unsigned i = 0; i < 16000; i++) {

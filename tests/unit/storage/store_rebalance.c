@@ -164,7 +164,7 @@ static void check_whole(struct world *world)
     assert_int_equal(whole.blobs, BLOBS);
     assert_int_equal(whole.under_replicated + whole.misplaced + whole.lost, 0);
     catalog_read(world->fixture.catalog, &txn);
-    BLOB_FOR_EACH (digest, blob, &txn, &(struct digest){0}) {
+    BLOB_FOR_EACH (digest, blob, &txn, &(struct digest){}) {
         assert_int_equal(blob.n_holders, COPIES);
     }
     for (size_t i = 0; i < world->n_members; i++) {

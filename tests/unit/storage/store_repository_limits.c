@@ -103,7 +103,7 @@ static void test_lists__have_each_cache_and_quota_that_was_accepted_once(void **
 
     (void)state;
     content_fixture_init(&fixture, LEVEL_10);
-    assert_int_equal(RUN(command_quota_put, ADMIN, BYTES_NONE, &(struct quota){0}), ERROR_INVALID);
+    assert_int_equal(RUN(command_quota_put, ADMIN, BYTES_NONE, &(struct quota){}), ERROR_INVALID);
     MUST(command_cache_put, ADMIN, text_of("cache/*"), CACHE_SIZE);
     catalog_read(fixture.catalog, &txn);
     CACHE_FOR_EACH (glob, since_ms, &txn) {
@@ -196,7 +196,7 @@ static void test_pipeline__changes_without_a_walk_over_repositories_that_no_cach
 
 static enum error set_quota(const char *glob, uint64_t max_bytes, uint64_t max_tags)
 {
-    return RUN(command_quota_put, ADMIN, text_of(glob), &(struct quota){max_bytes, max_tags, {0}});
+    return RUN(command_quota_put, ADMIN, text_of(glob), &(struct quota){max_bytes, max_tags, {}});
 }
 
 /* Push a manifest of five bytes that names a layer of ten, with a tag unless that is NULL. */

@@ -27,7 +27,7 @@ static const char *rule_of(struct catalog_fixture *fixture, const char *reposito
 
     catalog_read(fixture->catalog, &txn);
     keep_scope_read(&txn, text_of(repository), NULL, &scope);
-    rule = keep_scope_rule(&scope, text_of(tag), &(struct digest){0});
+    rule = keep_scope_rule(&scope, text_of(tag), &(struct digest){});
     snprintf(name, sizeof name, BYTES_FMT,
              BYTES_ARG(rule != NULL ? rule->name : BYTES_LITERAL("")));
     catalog_read_end(&txn);

@@ -75,7 +75,7 @@ static void test_transit__files_share_the_budget(void **state)
 
 static void test_transit__only_a_quarter_of_the_mark_counts_as_free(void **state)
 {
-    struct transit transit, none = {0};
+    struct transit transit, none = {};
 
     (void)state;
     free_bytes = 3 * MARK;

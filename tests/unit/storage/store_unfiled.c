@@ -140,7 +140,7 @@ static struct seen look(struct catalog_fixture *fixture)
 {
     struct digest digest = digest_of_text(TEXT);
     struct replication_setting setting;
-    struct seen seen = {0};
+    struct seen seen = {};
     struct catalog_txn txn;
     struct buffer content;
 
@@ -209,7 +209,7 @@ static void test_unfiled__wrong_bytes_are_refused(void **state)
     (void)state;
     form(&fixture, 3);
     assert_int_equal(push_as(&fixture, put.digest, text_of("other content")), ERROR_INVALID);
-    assert_int_equal(push_as(&fixture, (struct digest){0}, put.content), ERROR_INVALID);
+    assert_int_equal(push_as(&fixture, (struct digest){}, put.content), ERROR_INVALID);
     assert_int_equal(push_bytes(&fixture, text_of("")), ERROR_INVALID);
     assert_int_equal(push_bytes(&fixture, bytes_of(zeros, sizeof zeros)), ERROR_INVALID);
     put.size++;

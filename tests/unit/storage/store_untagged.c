@@ -304,7 +304,7 @@ static void test_restore__needs_an_image_and_a_valid_tag_but_no_foreign_layer(vo
     image = content_push(&fixture, APP, &shape, "v1");
     assert_int_equal(fixture_delete_manifest(&fixture, APP, &image), OK);
     assert_int_equal(RUN(encode_restore_of_nothing, APP), ERROR_INVALID);
-    assert_int_equal(undelete(&fixture, APP, "v1", &(struct digest){0}), ERROR_INVALID);
+    assert_int_equal(undelete(&fixture, APP, "v1", &(struct digest){}), ERROR_INVALID);
     assert_int_equal(undelete(&fixture, APP, "v/1", &image), ERROR_INVALID);
     assert_int_equal(undelete(&fixture, APP, "v1", &image), OK);
     assert_true(has_tag(&fixture, APP, "v1"));

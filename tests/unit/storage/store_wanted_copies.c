@@ -190,7 +190,7 @@ static size_t count_blobs_with(unsigned copies)
     struct digest digest;
     size_t n = 0;
 
-    BLOB_FOR_EACH (digest, blob, &txn, &(struct digest){0}) {
+    BLOB_FOR_EACH (digest, blob, &txn, &(struct digest){}) {
         n += blob.copies == copies;
     }
     return n;

@@ -40,7 +40,7 @@ static void test_markdown_parse_apart__gives_the_same_tree(void **state)
 
 static bool is_cached(struct bytes content, enum readme_kind kind)
 {
-    struct readme readme = {0};
+    struct readme readme = {};
     struct digest digest;
     bool is_found;
 
