@@ -118,9 +118,8 @@ void crash_report(const char *cause)
 
 /* --- signals ---------------------------------------------------------------------------------- */
 
-static void on_signal(int number, siginfo_t *info, void *context)
+static void on_signal(int number, siginfo_t *info, void *)
 {
-    (void)context;
     for (size_t i = 0; i < sizeof fatal / sizeof fatal[0]; i++) {
         if (fatal[i].number == number) {
             (void)sigaction(number, &fatal[i].before, NULL);

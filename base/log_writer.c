@@ -85,9 +85,8 @@ static void write_gap(void)
     pthread_mutex_lock(&writer.lock);
 }
 
-static void *writer_main(void *data)
+static void *writer_main(void *)
 {
-    (void)data;
     is_writer = true;
     pthread_mutex_lock(&writer.lock);
     while (writer.first != NULL || writer.n_dropped > 0 || !writer.is_stopping) {

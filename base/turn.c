@@ -90,9 +90,8 @@ static void cause_cb(struct turn_cause before, struct turn_cause cause)
     CHECK(pthread_mutex_unlock(&watch->lock) == 0);
 }
 
-static void check_cb(uv_check_t *check)
+static void check_cb(uv_check_t *)
 {
-    (void)check;
     (void)turn_set_cause(TURN_OTHER);
 }
 

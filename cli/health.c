@@ -115,7 +115,7 @@ static const struct cli_option options[] = {
     CLI_OPTION("--safe", given.safe),       {},
 };
 
-static int run_health(const struct cli_args *args)
+static int run_health(const struct cli_args *)
 {
     struct cli_client client = {.server = given.server, .ca_file = given.ca_file};
     struct cli_call call = {.method = "GET",
@@ -127,7 +127,6 @@ static int run_health(const struct cli_args *args)
     char url[LOCAL_URL_MAX];
     int code;
 
-    (void)args;
     if (given.config != NULL && client.server != NULL) {
         return cli_fail(CLI_USAGE, "--config and --server cannot be used together");
     }

@@ -87,15 +87,13 @@ static enum error apply_options(struct config *config, struct reason *why)
     return config_check(config, why);
 }
 
-static void print_warning(void *data, const char *sentence)
+static void print_warning(void *, const char *sentence)
 {
-    (void)data;
     (void)cli_fail(CLI_FAILED, "%s", sentence);
 }
 
-static void log_warning(void *data, const char *sentence)
+static void log_warning(void *, const char *sentence)
 {
-    (void)data;
     LOG_WARN("%s", sentence);
 }
 
@@ -143,11 +141,10 @@ static int check(const struct config *config)
 }
 
 /* Read the file, then options, then defaults: at the start, and again on SIGHUP. */
-static enum error read_config(void *data, struct config *out, struct reason *why)
+static enum error read_config(void *, struct config *out, struct reason *why)
 {
     enum error error = OK;
 
-    (void)data;
     config_init(out);
     if (given.config != NULL) {
         error = config_load(out, given.config, why);
@@ -164,14 +161,13 @@ static const struct cli_option options[] = {
     CLI_OPTION("--check", given.check),     {},
 };
 
-static int run_serve(const struct cli_args *args)
+static int run_serve(const struct cli_args *)
 {
     const struct config_reader reader = {read_config, NULL};
     struct config config;
     struct reason why = {""};
     enum error error;
 
-    (void)args;
     error = read_config(NULL, &config, &why);
     if (error != OK) {
         return cli_fail_with(error, &why);

@@ -9,47 +9,41 @@
 #include <stdlib.h>
 
 /* libraft never fills the one word of a barrier, which goes to the disk and to other members. */
-static void *heap_malloc(void *data, size_t size)
+static void *heap_malloc(void *, size_t size)
 {
-    (void)data;
     return size <= sizeof(uint64_t) ? memory_zero(size) : memory_alloc(size);
 }
 
-static void heap_free(void *data, void *memory)
+static void heap_free(void *, void *memory)
 {
-    (void)data;
     free(memory);
 }
 
-static void *heap_calloc(void *data, size_t n, size_t size)
+static void *heap_calloc(void *, size_t n, size_t size)
 {
     size_t total;
 
-    (void)data;
     CHECK(!__builtin_mul_overflow(n, size, &total));
     return memory_zero(total);
 }
 
-static void *heap_realloc(void *data, void *memory, size_t size)
+static void *heap_realloc(void *, void *memory, size_t size)
 {
-    (void)data;
     return memory_resize(memory, size);
 }
 
-static void *heap_aligned_alloc(void *data, size_t alignment, size_t size)
+static void *heap_aligned_alloc(void *, size_t alignment, size_t size)
 {
     void *memory = aligned_alloc(alignment, size);
 
-    (void)data;
     if (memory == NULL) {
         fail_stop("out of memory asking for %zu bytes", size);
     }
     return memory;
 }
 
-static void heap_aligned_free(void *data, size_t alignment, void *memory)
+static void heap_aligned_free(void *, size_t alignment, void *memory)
 {
-    (void)data;
     (void)alignment;
     free(memory);
 }

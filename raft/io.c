@@ -210,10 +210,8 @@ static int io_bootstrap(struct raft_io *raft_io, const struct raft_configuration
                : RAFT_CANTBOOTSTRAP;
 }
 
-static int io_recover(struct raft_io *raft_io, const struct raft_configuration *configuration)
+static int io_recover(struct raft_io *, const struct raft_configuration *)
 {
-    (void)raft_io;
-    (void)configuration;
     return RAFT_INVALID; /* A lost quorum is restored from a backup, not by rewriting a log. */
 }
 
@@ -280,9 +278,8 @@ static raft_time io_time(struct raft_io *raft_io)
     return uv_now(io_of(raft_io)->loop);
 }
 
-static int io_random(struct raft_io *raft_io, int min, int max)
+static int io_random(struct raft_io *, int min, int max)
 {
-    (void)raft_io;
     PRE(min <= max);
     return min + (int)(random_u64() % (uint64_t)(max - min + 1));
 }
@@ -304,9 +301,8 @@ static void timer_cb(uv_timer_t *timer)
     }
 }
 
-static int io_init_cb(struct raft_io *raft_io, raft_id id, const char *address)
+static int io_init_cb(struct raft_io *, raft_id id, const char *address)
 {
-    (void)raft_io;
     (void)id;
     (void)address;
     return 0;

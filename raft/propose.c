@@ -179,12 +179,11 @@ static void requeue(struct consensus *consensus, struct batch *batch)
 }
 
 /* libraft calls this right after the machine has applied the entry. */
-static void batch_cb(struct raft_apply *request, int status, void *result)
+static void batch_cb(struct raft_apply *request, int status, void *)
 {
     struct batch *batch = container_of(request, struct batch, request);
     struct consensus *consensus = batch->consensus;
 
-    (void)result;
     if (status != 0) {
         /* Leadership was lost with the outcome unknown. */
         requeue(consensus, batch);

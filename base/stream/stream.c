@@ -124,9 +124,8 @@ void stream_close(struct stream *stream)
 
 /* --- reading --------------------------------------------------------------------------------- */
 
-static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
+static void on_alloc(uv_handle_t *, size_t suggested, uv_buf_t *buf)
 {
-    (void)handle;
     (void)suggested;
     *buf = uv_buf_init(memory_alloc(READ_SIZE), READ_SIZE);
 }

@@ -64,13 +64,12 @@ const char *tls_chain_text(long code)
 }
 
 /* The verify step for peers (SSL_CTX_set_cert_verify_callback). */
-static int verify(X509_STORE_CTX *store, void *data)
+static int verify(X509_STORE_CTX *store, void *)
 {
     SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
     struct tls_session *session = SSL_get_app_data(ssl);
     int verified = 0;
 
-    (void)data;
     CHECK(session != NULL);
     if (tls_verify_member(store) != 1) {
         (void)fail(&session->refusal, ERROR_FOREIGN, "%s",
@@ -87,13 +86,12 @@ static int verify(X509_STORE_CTX *store, void *data)
 
 /* Clients that offer a list without http/1.1 go on without ALPN; HTTP/1.1 is all they get. */
 static int choose_protocol(SSL *ssl, const unsigned char **out, unsigned char *out_size,
-                           const unsigned char *in, unsigned in_size, void *data)
+                           const unsigned char *in, unsigned in_size, void *)
 {
     static const unsigned char ours[] = "\x08http/1.1";
     unsigned char *chosen = NULL;
 
     (void)ssl;
-    (void)data;
     if (SSL_select_next_proto(&chosen, out_size, ours, sizeof ours - 1, in, in_size) !=
         OPENSSL_NPN_NEGOTIATED) {
         return SSL_TLSEXT_ERR_NOACK;
@@ -187,11 +185,10 @@ static int verify_mode(enum tls_role role)
 /* Clients that are asked for a certificate (tls_session_ask_certificate()) may send any: it is
  * checked when it is used, by the rules of that time. They get no tickets, because a resumed
  * session has only the first certificate of the chain. */
-static int accept_shown(X509_STORE_CTX *store, void *data)
+static int accept_shown(X509_STORE_CTX *store, void *)
 {
     SSL *ssl = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx());
 
-    (void)data;
     CHECK(SSL_set_num_tickets(ssl, 0) == 1);
     X509_STORE_CTX_set_error(store, X509_V_OK);
     return 1;

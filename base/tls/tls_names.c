@@ -132,12 +132,11 @@ enum error tls_certificate_names(X509 *certificate, char cluster[TLS_CLUSTER_MAX
     return OK;
 }
 
-int tls_no_passphrase(char *buffer, int size, int writing, void *data)
+int tls_no_passphrase(char *buffer, int size, int writing, void *)
 {
     (void)buffer;
     (void)size;
     (void)writing;
-    (void)data;
     return -1;
 }
 

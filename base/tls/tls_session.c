@@ -49,11 +49,10 @@ static int link_write(BIO *bio, const char *data, int size)
     return size;
 }
 
-static long link_control(BIO *bio, int command, long number, void *data)
+static long link_control(BIO *bio, int command, long number, void *)
 {
     (void)bio;
     (void)number;
-    (void)data;
     return command == BIO_CTRL_FLUSH;
 }
 

@@ -18,9 +18,8 @@ static struct {
 
 /* --- the setting ------------------------------------------------------------------------------ */
 
-static int read_group(const struct setting_call *call, json_t *body)
+static int read_group(const struct setting_call *, json_t *body)
 {
-    (void)call;
     cli_add_list(body, "members", &given.members.all);
     cli_add_list(body, "add_members", &given.members.added);
     cli_add_list(body, "remove_members", &given.members.removed);

@@ -28,9 +28,8 @@ static void print_key(const json_t *answer)
     cli_line("%s", cli_text(answer, "key"));
 }
 
-static int read_robot(const struct setting_call *call, json_t *body)
+static int read_robot(const struct setting_call *, json_t *body)
 {
-    (void)call;
     cli_add_text(body, "person", given.person);
     cli_add_text(body, "expires", given.life);
     return cli_add_grants(body, "bindings", &given.grants);

@@ -66,9 +66,8 @@ static json_t *read_claims(const struct cli_list *list)
     return claims;
 }
 
-static int read_rule(const struct setting_call *call, json_t *body)
+static int read_rule(const struct setting_call *, json_t *body)
 {
-    (void)call;
     return json_object_set_new(body, "claims", read_claims(&given.claims)) == 0
                ? cli_add_grants(body, "bindings", &given.grants)
                : CLI_USAGE;

@@ -46,12 +46,11 @@ static bool visit_name(source_visit visit, void *data, struct bytes name)
 }
 
 static enum error repositories(struct source *source, source_visit visit, void *data,
-                               struct reason *why)
+                               struct reason *)
 {
     struct catalog_txn txn;
     struct bytes name;
 
-    (void)why;
     catalog_read(self_of(source)->catalog, &txn);
     REPOSITORY_FOR_EACH (name, &txn, BYTES_NONE) {
         if (!visit_name(visit, data, name)) {
@@ -63,13 +62,12 @@ static enum error repositories(struct source *source, source_visit visit, void *
 }
 
 static enum error tags(struct source *source, const char *repository, source_visit visit,
-                       void *data, struct reason *why)
+                       void *data, struct reason *)
 {
     const char *only = self_of(source)->tag; /* NULL: all. */
     struct catalog_txn txn;
     struct bytes tag;
 
-    (void)why;
     catalog_read(self_of(source)->catalog, &txn);
     TAG_FOR_EACH (tag, &txn, bytes_of_string(repository), BYTES_NONE) {
         if ((only == NULL || bytes_equal_string(tag, only)) && !visit_name(visit, data, tag)) {
@@ -98,7 +96,7 @@ static void visit_untagged(struct catalog_txn *txn, struct bytes repository,
 }
 
 static enum error images(struct source *source, const char *repository, source_image_visit visit,
-                         void *data, struct reason *why)
+                         void *data, struct reason *)
 {
     struct bytes name = bytes_of_string(repository), tag;
     const char *only = self_of(source)->tag;
@@ -106,7 +104,6 @@ static enum error images(struct source *source, const char *repository, source_i
     struct catalog_txn txn;
     bool goes_on = true;
 
-    (void)why;
     catalog_read(self_of(source)->catalog, &txn);
     TAG_RECORD_FOR_EACH (tag, record, &txn, name) {
         char text[TAG_MAX_SIZE + 1];
@@ -129,14 +126,13 @@ static enum error images(struct source *source, const char *repository, source_i
 
 static enum error referrers(struct source *source, const char *repository,
                             const struct digest *subject, source_visit visit, void *data,
-                            struct reason *why)
+                            struct reason *)
 {
     struct manifest_record manifest;
     char text[DIGEST_TEXT_MAX];
     struct catalog_txn txn;
     struct digest digest;
 
-    (void)why;
     catalog_read(self_of(source)->catalog, &txn);
     REFERRER_FOR_EACH (digest, manifest, &txn, bytes_of_string(repository), subject) {
         digest_format(&digest, text);

@@ -115,11 +115,10 @@ struct step {
     struct reason why;
 };
 
-static void step_cb(struct upload *upload, void *data, enum error error, const struct reason *why)
+static void step_cb(struct upload *, void *data, enum error error, const struct reason *why)
 {
     struct step *step = data;
 
-    (void)upload;
     *step = (struct step){.is_done = true, .error = error, .why = *why};
 }
 

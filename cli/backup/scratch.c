@@ -101,11 +101,9 @@ enum error scratch_make(char path[PATH_MAX], struct reason *why)
     return OK;
 }
 
-static int remove_one(const char *path, const struct stat *status, int flag, struct FTW *walk)
+static int remove_one(const char *path, const struct stat *, int flag, struct FTW *)
 {
-    (void)status;
     (void)flag;
-    (void)walk;
     return remove(path);
 }
 

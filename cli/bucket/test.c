@@ -49,11 +49,10 @@ struct node_test {
     int code;
 };
 
-static enum error test_node_cb(void *tests, size_t i, struct reason *why)
+static enum error test_node_cb(void *tests, size_t i, struct reason *)
 {
     struct node_test *test = (struct node_test *)tests + i;
 
-    (void)why;
     test->code = test_node(test->client, test->member, test->settings, test->results);
     return OK;
 }

@@ -104,9 +104,8 @@ static int with_token(const struct cli_args *args,
     return code;
 }
 
-static int show(const struct cli_args *args, const json_t *token)
+static int show(const struct cli_args *, const json_t *token)
 {
-    (void)args;
     if (cli_wants_data()) {
         cli_print_data(token);
     } else {

@@ -298,11 +298,10 @@ static const char *const schema_usage =
     "Example:\n"
     "  caisson config schema\n";
 
-static int run_schema(const struct cli_args *args)
+static int run_schema(const struct cli_args *)
 {
     json_t *schema = config_schema();
 
-    (void)args;
     cli_print_data(schema);
     json_decref(schema);
     return CLI_OK;

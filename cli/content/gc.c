@@ -645,10 +645,8 @@ static const struct cli_setting gc = {"gc", PATH, .find = find, .prepare = prepa
 
 /* Only the leader tells the settings, so a change that reads them first would not wait for an
  * election. */
-static int find_nothing(const struct cli_client *client, const char *name, json_t **out,
-                        uint64_t *seen)
+static int find_nothing(const struct cli_client *, const char *name, json_t **out, uint64_t *seen)
 {
-    (void)client;
     (void)name;
     *seen = 0;
     *out = json_object();

@@ -39,13 +39,12 @@ static bool is_trial(const json_t *members)
 }
 
 /* Two items of a list are enough to know. */
-static enum error read_list_cb(void *data, size_t i, struct reason *why)
+static enum error read_list_cb(void *data, size_t i, struct reason *)
 {
     struct lists *lists = data;
     const struct cli_call call = {
         .method = "GET", .path = CLI_PATH("/api/v1/%s", names[i]), .is_quiet = true, .most = 2};
 
-    (void)why;
     (void)!cli_request(lists->client, &call, &lists->replies[i]);
     return OK;
 }

@@ -218,12 +218,11 @@ struct checking {
 };
 
 /* Paths are read in parallel, but all checks report in turn. */
-static enum error check_cb(void *data, size_t i, struct reason *why)
+static enum error check_cb(void *data, size_t i, struct reason *)
 {
     const struct checking *checking = data;
     const struct doctor_check *check = &checking->checks[i];
 
-    (void)why;
     if (check->path != NULL) {
         findings_ask(checking->client, check, checking->out);
     } else if (check->ask != NULL && parallel_await_turn() == OK) {
@@ -359,7 +358,7 @@ static const struct cli_option options[] = {
     {},
 };
 
-static int run_doctor(const struct cli_args *args)
+static int run_doctor(const struct cli_args *)
 {
     struct findings *found = memory_zero(sizeof *found);
     struct cli_client client = given.client;
@@ -368,7 +367,6 @@ static int run_doctor(const struct cli_args *args)
     bool is_here, has_node = false, is_own_node = false;
     int code;
 
-    (void)args;
     is_here = check_machine(given.path, &config, &has_node, found);
     if (client.server == NULL && cli_variable("CAISSON_URL") == NULL && has_node) {
         local_url(&config, url);

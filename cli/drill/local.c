@@ -502,11 +502,9 @@ enum error drill_local_start(struct drill_local *local, struct drill_setup *setu
     return error == OK ? start_nodes(local, setup, why) : error;
 }
 
-static int remove_cb(const char *path, const struct stat *status, int type, struct FTW *place)
+static int remove_cb(const char *path, const struct stat *, int type, struct FTW *)
 {
-    (void)status;
     (void)type;
-    (void)place;
     return remove(path);
 }
 

@@ -473,9 +473,8 @@ static enum error choose_node(struct run *run, enum drill_fault fault, unsigned 
     return error;
 }
 
-static bool has_restarted(const struct drill_sightings *sightings, const void *data)
+static bool has_restarted(const struct drill_sightings *sightings, const void *)
 {
-    (void)data;
     return sightings->signs_us[DRILL_SIGN_RESTARTED] > 0;
 }
 

@@ -289,13 +289,12 @@ static int judge_without_answer(const struct plan *plan)
     return CLI_OK;
 }
 
-static int run(const struct cli_args *args)
+static int run(const struct cli_args *)
 {
     struct plan plan = {};
     int code = read_plan(&plan);
     json_t *cluster;
 
-    (void)args;
     if (code != CLI_OK) {
         return code;
     }

@@ -60,13 +60,12 @@ static const struct cli_option options[] = {
     {},
 };
 
-static int run(const struct cli_args *args)
+static int run(const struct cli_args *)
 {
     const char *ca_file = given.ca_file != NULL ? given.ca_file : getenv("CAISSON_CA_FILE");
     struct kubelet_request request;
     int code;
 
-    (void)args;
     code = kubelet_read(&request);
     code = code == CLI_OK ? exchange(&request, ca_file) : code;
     kubelet_release(&request);

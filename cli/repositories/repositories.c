@@ -91,7 +91,7 @@ struct platforms {
 };
 
 /* It fails if the server does not answer, so that further requests do not hold the list up. */
-static enum error ask_platform_cb(void *data, size_t i, struct reason *why)
+static enum error ask_platform_cb(void *data, size_t i, struct reason *)
 {
     struct platforms *asking = data;
     const struct cli_call call = {.method = "GET",
@@ -102,7 +102,6 @@ static enum error ask_platform_cb(void *data, size_t i, struct reason *why)
     bool is_answered = cli_request(asking->client, &call, &reply) == CLI_OK && reply.status == 200;
     const char *platform = json_member_string(json_object_get(reply.body, "config"), "platform");
 
-    (void)why;
     if (platform != NULL && parallel_await_turn() == OK) {
         json_string_set(json_object_get(asking->known, asking->digests[i]), platform);
     }

@@ -64,13 +64,12 @@ struct tool_driver {
         "--skip-version-check", "--disable-telemetry"
 
 /* Trivy fails at the first JAR unless it has a Java index. A real one is mounted over this one. */
-static enum error install_trivy(const struct tool *tool, const char *directory, struct reason *why)
+static enum error install_trivy(const struct tool *, const char *directory, struct reason *why)
 {
     char java[PATH_MAX + sizeof "/" JAVA_FOLDER];
     uint8_t index[EMPTY_JAVA_INDEX_SIZE];
     enum error error;
 
-    (void)tool;
     empty_java_index(index);
     snprintf(java, sizeof java, "%s/" JAVA_FOLDER, directory);
     error = durable_make_directory(java, why);

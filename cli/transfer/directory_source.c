@@ -517,7 +517,7 @@ static bool find_root(const char *location, char root[PATH_MAX])
 }
 
 enum error directory_source_open(const struct source_options *given, struct source **out,
-                                 struct reason *why)
+                                 struct reason *)
 {
     static const struct source_kind kind = {.repositories = repositories,
                                             .tags = tags,
@@ -530,7 +530,6 @@ enum error directory_source_open(const struct source_options *given, struct sour
     struct directory_source *self;
     char root[PATH_MAX];
 
-    (void)why;
     if (strlen(given->location) > PATH_MAX / 2 || !find_root(given->location, root)) {
         return ERROR_UNSUPPORTED;
     }

@@ -78,7 +78,6 @@ struct export {
 
 static void add_elsewhere(void *data, const struct digest *digest, uint64_t size)
 {
-
     (void)size;
     digest_set_add(data, digest);
 }

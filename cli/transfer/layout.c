@@ -46,12 +46,11 @@ static enum error read_offered(const struct layout *layout, const struct digest 
 /* --- names ------------------------------------------------------------------------------------ */
 
 static enum error list_repositories(struct source *source, source_visit visit, void *data,
-                                    struct reason *why)
+                                    struct reason *)
 {
     const struct layout *layout = layout_of(source);
     const char *last = NULL;
 
-    (void)why;
     for (size_t i = 0; i < layout->n; i++) {
         const struct layout_image *image = &layout->images[i];
 
@@ -83,13 +82,12 @@ static size_t first_of(const struct layout *layout, const char *repository)
 }
 
 static enum error list_tags(struct source *source, const char *repository, source_visit visit,
-                            void *data, struct reason *why)
+                            void *data, struct reason *)
 {
     const struct layout *layout = layout_of(source);
     const char *last = NULL;
     bool goes_on = true;
 
-    (void)why;
     for (size_t i = first_of(layout, repository);
          i < layout->n && strcmp(layout->images[i].repository, repository) == 0 && goes_on; i++) {
         const char *tag = layout->images[i].tag;
@@ -104,12 +102,11 @@ static enum error list_tags(struct source *source, const char *repository, sourc
 
 /* An image whose tag cannot be used still arrives, without one. */
 static enum error list_images(struct source *source, const char *repository,
-                              source_image_visit visit, void *data, struct reason *why)
+                              source_image_visit visit, void *data, struct reason *)
 {
     const struct layout *layout = layout_of(source);
     bool goes_on = true;
 
-    (void)why;
     for (size_t i = first_of(layout, repository);
          i < layout->n && strcmp(layout->images[i].repository, repository) == 0 && goes_on; i++) {
         const struct layout_image *image = &layout->images[i];
@@ -259,13 +256,12 @@ static enum error get_manifest(struct source *source, const char *repository, co
 
 static enum error list_referrers(struct source *source, const char *repository,
                                  const struct digest *subject, source_visit visit, void *data,
-                                 struct reason *why)
+                                 struct reason *)
 {
     const struct layout *layout = layout_of(source);
     size_t low = 0, high = layout->n_attached;
     bool goes_on = true;
 
-    (void)why;
     while (low < high) {
         size_t middle = low + (high - low) / 2;
 

@@ -229,9 +229,8 @@ static void wait_for_image(struct walk *walk, const struct layout_image *image)
     }
 }
 
-static void add_size(void *data, const struct digest *digest, uint64_t size)
+static void add_size(void *data, const struct digest *, uint64_t size)
 {
-    (void)digest;
     *(uint64_t *)data += size;
 }
 

@@ -364,11 +364,10 @@ struct memory_stream {
 };
 
 static enum error read_memory(struct source_stream *stream, void *data, size_t size, size_t *n,
-                              struct reason *why)
+                              struct reason *)
 {
     struct bytes *rest = &container_of(stream, struct memory_stream, stream)->rest;
 
-    (void)why;
     *n = size < rest->size ? size : rest->size;
     if (*n > 0) {
         memcpy(data, rest->data, *n);

@@ -310,12 +310,11 @@ static void print_names(const struct plan *plan)
     }
 }
 
-static void print_left_out(void *data, const struct left_out *item)
+static void print_left_out(void *, const struct left_out *item)
 {
     const struct plan_tag *image = item->image;
     char text[DIGEST_TEXT_MAX];
 
-    (void)data;
     if (item->repository == NULL) {
         cli_note("%s", item->why);
     } else if (image == NULL) {

@@ -310,13 +310,12 @@ static bool has_agreed(const struct peer_request *request)
     return status == statuses[GUESS_NEW] || status == 404;
 }
 
-static void answered_cb(struct peer_request *request, enum error error, const struct reason *why)
+static void answered_cb(struct peer_request *request, enum error error, const struct reason *)
 {
     struct guess_vote *vote = request->data;
     struct guess_tally tally;
     uint64_t seconds = 0;
 
-    (void)why;
     if (error == ERROR_CANCELED) { /* This node is stopping. */
         vote->until_ms = 0;
         refuse(vote, GUESS_WAIT, 0);

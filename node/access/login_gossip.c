@@ -59,11 +59,10 @@ void login_gossip_close(struct login_gossip *gossip)
 
 static void send_next(struct login_gossip *gossip);
 
-static void sent_cb(struct peer_request *request, enum error error, const struct reason *why)
+static void sent_cb(struct peer_request *request, enum error error, const struct reason *)
 {
     struct login_gossip *gossip = request->data;
 
-    (void)why;
     PRE(gossip->n_pending > 0);
     uv_mutex_lock(&gossip->lock);
     gossip->is_stopping |= error == ERROR_CANCELED;

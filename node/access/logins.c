@@ -298,12 +298,11 @@ static void start_next(struct logins *logins)
 /* --- imported passwords ----------------------------------------------------------------------- */
 
 static void rehashed_cb(struct control_propose *propose, enum error error,
-                        const struct command_result *result)
+                        const struct command_result *)
 {
     struct login_check *check = propose->data;
 
     (void)error; /* The next login tries again. */
-    (void)result;
     free(propose);
     check->cb(check, OK);
 }

@@ -261,10 +261,8 @@ static void warn_of_host(const json_t *scanner, const char *key, json_t *warning
 }
 
 /* The real check opens a transaction, and the caller has one open. */
-static bool is_never_own(void *data, const struct sockaddr *address)
+static bool is_never_own(void *, const struct sockaddr *)
 {
-    (void)data;
-    (void)address;
     return false;
 }
 

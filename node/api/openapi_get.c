@@ -51,9 +51,8 @@ static void answer(struct exchange *exchange)
     exchange_answer(exchange, 200, "application/json", buffer_view(&converted.text));
 }
 
-static void convert_once(struct exchange *exchange)
+static void convert_once(struct exchange *)
 {
-    (void)exchange;
     uv_once(&converted.once, convert);
 }
 

@@ -255,12 +255,11 @@ static void check_piece_cb(struct s3_request *request, struct bytes piece)
     }
 }
 
-static void check_done_cb(struct s3_request *request, enum error error, const struct reason *why)
+static void check_done_cb(struct s3_request *request, enum error error, const struct reason *)
 {
     struct loss *loss = container_of(request, struct loss, request);
     struct digest digest;
 
-    (void)why;
     hasher_peek(&loss->hasher, &digest);
     if (error != OK) {
         restart(loss, request->result == S3_NO_KEY ? LOSS_MISSING : LOSS_UNREADABLE, NULL);

@@ -327,9 +327,8 @@ static void advance(struct put *put)
 
 /* --- life ------------------------------------------------------------------------------------- */
 
-static void never(struct periodic *job)
+static void never(struct periodic *)
 {
-    (void)job;
     IMPOSSIBLE("a put plans no tick");
 }
 

@@ -51,11 +51,10 @@ static void note_no_sums(struct survey *survey)
     periodic_after(&survey->job, 0);
 }
 
-static void sums_done_cb(struct s3_request *request, enum error error, const struct reason *why)
+static void sums_done_cb(struct s3_request *request, enum error error, const struct reason *)
 {
     struct survey *survey = SURVEY_OF(request, request);
 
-    (void)why;
     if (error == OK) {
         periodic_after(&survey->job, 0);
     } else if (request->result == S3_UNAVAILABLE) {

@@ -48,11 +48,9 @@ enum error data_path_move(const char *directory, const char *from, const char *t
                : fail_errno(why, errno, "move %s to %s", source, target);
 }
 
-static int remove_one(const char *path, const struct stat *info, int kind, struct FTW *at)
+static int remove_one(const char *path, const struct stat *, int kind, struct FTW *)
 {
-    (void)info;
     (void)kind;
-    (void)at;
     return remove(path);
 }
 

@@ -110,11 +110,10 @@ static bool write_command(struct fence_sender *sender, struct catalog_txn *txn,
 static void propose_next(struct fence_sender *sender);
 
 static void proposed_cb(struct periodic_proposal *propose, enum error error,
-                        const struct command_result *result)
+                        const struct command_result *)
 {
     struct fence_sender *sender = container_of(propose, struct fence_sender, propose);
 
-    (void)result;
     if (!periodic_is_closing(&sender->job) && error == OK) {
         propose_next(sender);
     }

@@ -98,9 +98,8 @@ enum error member_parts_copy_aside(const char *directory, struct reason *why)
 }
 
 /* The root cannot be removed, and entries created by mkfs stay. */
-static int empty_one(const char *path, const struct stat *info, int kind, struct FTW *at)
+static int empty_one(const char *path, const struct stat *, int kind, struct FTW *at)
 {
-    (void)info;
     (void)kind;
     return at->level == 0 || (at->level == 1 && strcmp(path + at->base, "lost+found") == 0) ||
                    remove(path) == 0

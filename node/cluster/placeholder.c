@@ -175,9 +175,8 @@ static void received_cb(struct stream *stream, struct bytes bytes)
     http_message_release(&request);
 }
 
-static void nothing_cb(struct stream *stream)
+static void nothing_cb(struct stream *)
 {
-    (void)stream;
 }
 
 static void leave(struct visit *visit)

@@ -50,9 +50,8 @@ static void end(struct head *head, bool is_found)
     free(head);
 }
 
-static void confirmed_cb(void *data, const struct copy_evidence *evidence, const struct reason *why)
+static void confirmed_cb(void *data, const struct copy_evidence *evidence, const struct reason *)
 {
-    (void)why;
     end(data, evidence != NULL);
 }
 

@@ -163,12 +163,11 @@ static void file_piece_cb(struct peer_request *request, struct bytes piece)
     container_of(request, struct confirmation, request)->n_received += piece.size;
 }
 
-static void file_done_cb(struct peer_request *request, enum error error, const struct reason *why)
+static void file_done_cb(struct peer_request *request, enum error error, const struct reason *)
 {
     struct confirmation *confirmation = request_end(request);
     uint64_t offset = file_offset(confirmation);
 
-    (void)why;
     holder_answered(confirmation, error == OK,
                     error == OK && peer_status(request) == (offset > 0 ? 206 : 200) &&
                         confirmation->n_received == confirmation->size - offset);
@@ -187,11 +186,10 @@ static void ask_for_file(struct task *task)
                   PEER_READ_MS(confirmation->size));
 }
 
-static void check_done_cb(struct peer_request *request, enum error error, const struct reason *why)
+static void check_done_cb(struct peer_request *request, enum error error, const struct reason *)
 {
     struct confirmation *confirmation = request_end(request);
 
-    (void)why;
     if (error == OK && peer_status(request) == 404) {
         confirmation->task.run = ask_for_file;
         mailbox_post(&confirmation->options.worker->mailbox, &confirmation->task);
@@ -270,12 +268,11 @@ static void ask_bucket(struct confirmation *confirmation)
     }
 }
 
-static void shared_done_cb(struct peer_request *request, enum error error, const struct reason *why)
+static void shared_done_cb(struct peer_request *request, enum error error, const struct reason *)
 {
     struct confirmation *confirmation = request_end(request);
     struct digest hash;
 
-    (void)why;
     if (error != OK || peer_status(request) != 204 ||
         (!confirmation->sample.is_quick &&
          peer_answer_header(request, COLD_CHECKED_HEADER)[0] == '\0') ||

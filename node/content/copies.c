@@ -217,10 +217,8 @@ static void copies_local_over(struct copies *job, enum error error, const struct
     copies_next(job);
 }
 
-static void local_commit_cb(struct upload *upload, void *data, enum error error,
-                            const struct reason *why)
+static void local_commit_cb(struct upload *, void *data, enum error error, const struct reason *why)
 {
-    (void)upload;
     copies_local_over(data, error, why);
 }
 

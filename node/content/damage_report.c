@@ -20,11 +20,10 @@ void damage_report_init(struct damage_report *report, struct worker *worker, str
 
 /* Without a quorum the report is repeated later; a refused report is dropped. */
 static void proposed_cb(struct periodic_proposal *request, enum error error,
-                        const struct command_result *result)
+                        const struct command_result *)
 {
     struct damage_report *report = container_of(request, struct damage_report, propose);
 
-    (void)result;
     if (error == OK) {
         report->n = 0;
     }

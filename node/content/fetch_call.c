@@ -21,10 +21,8 @@
 #define WAIT_MS   5000
 #define WAIT_SIZE (8u * 1024 * 1024) /* Less is fetched too quickly to be worth asking twice. */
 
-static void call_done(struct peer_request *request, enum error error, const struct reason *why)
+static void call_done(struct peer_request *request, enum error, const struct reason *)
 {
-    (void)error;
-    (void)why;
     free(request);
 }
 

@@ -99,13 +99,12 @@ static void forget_wait(struct forgets *forgets, struct forget *forget)
     }
 }
 
-static void forget_done(struct peer_request *request, enum error error, const struct reason *why)
+static void forget_done(struct peer_request *request, enum error error, const struct reason *)
 {
     struct forget *forget = container_of(request, struct forget, request);
     struct forgets *forgets = forget->worker->content->forgets;
     bool is_told = error == OK && peer_status(request) < 500;
 
-    (void)why;
     if (is_told) {
         forget_ask_waiting(forgets, forget->member);
     }

@@ -113,12 +113,11 @@ static void fetch_piece(struct peer_request *request, struct bytes piece)
     }
 }
 
-static void fetch_done(struct peer_request *request, enum error error, const struct reason *why)
+static void fetch_done(struct peer_request *request, enum error error, const struct reason *)
 {
     struct manifest_load *load = request->data;
     struct digest digest;
 
-    (void)why;
     if (error == OK && peer_status(request) == 200 && buffer_status(&load->content) == OK) {
         digest_of((enum digest_algorithm)load->digest.algorithm, buffer_view(&load->content),
                   &digest);

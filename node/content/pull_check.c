@@ -79,11 +79,10 @@ struct pull_check {
 
 static void lane_step(struct lane *lane);
 
-static void confirmed_cb(void *data, const struct copy_evidence *evidence, const struct reason *why)
+static void confirmed_cb(void *data, const struct copy_evidence *evidence, const struct reason *)
 {
     struct lane *lane = data;
 
-    (void)why;
     lane->confirmation = NULL;
     lane->file->is_good = evidence != NULL;
     lane_step(lane);

@@ -106,12 +106,10 @@ static void fetch_commit_cb(struct upload *upload, void *data, enum error error,
 
 static void fetch_next(struct repair_fetch *fetch);
 
-static void fetch_append_cb(struct upload *upload, void *data, enum error error,
-                            const struct reason *why)
+static void fetch_append_cb(struct upload *, void *data, enum error error, const struct reason *why)
 {
     struct repair_fetch *fetch = data;
 
-    (void)upload;
     PRE(fetch->is_appending);
     fetch->is_appending = false;
     piece_queue_skip(&fetch->pending, piece_queue_first(&fetch->pending).size);

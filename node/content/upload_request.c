@@ -98,11 +98,10 @@ void upload_request_answer(struct upload_request *request, unsigned status)
 
 /* --- undoing a body --------------------------------------------------------------------------- */
 
-static void rewind_cb(struct upload *upload, void *data, enum error error, const struct reason *why)
+static void rewind_cb(struct upload *, void *data, enum error error, const struct reason *why)
 {
     struct upload_request *request = data;
 
-    (void)upload;
     if (error != OK) {
         request->session->state = SESSION_SPENT;
         upload_request_fail(request, error, why);
@@ -128,11 +127,10 @@ static void rewind_cb(struct upload *upload, void *data, enum error error, const
 
 /* --- the body -------------------------------------------------------------------------------- */
 
-static void append_cb(struct upload *upload, void *data, enum error error, const struct reason *why)
+static void append_cb(struct upload *, void *data, enum error error, const struct reason *why)
 {
     struct upload_request *request = data;
 
-    (void)upload;
     PRE(request->is_appending);
     request->is_appending = false;
     piece_queue_skip(&request->pending, piece_queue_first(&request->pending).size);

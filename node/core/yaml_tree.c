@@ -245,9 +245,8 @@ static const struct yaml_node *read_alias(struct reader *in)
 }
 
 /* For tdestroy(): the nodes belong to the tree. */
-static void keep_node(void *node)
+static void keep_node(void *)
 {
-    (void)node;
 }
 
 static const struct yaml_node *read_node(struct reader *in);

@@ -160,13 +160,11 @@ static void record(struct download *download)
     download->downloads->origin->record(download, recorded_cb);
 }
 
-static void committed_cb(struct upload *upload, void *data, enum error error,
-                         const struct reason *why)
+static void committed_cb(struct upload *, void *data, enum error error, const struct reason *why)
 {
     struct download *download = data;
     struct downloads *downloads = download->downloads;
 
-    (void)upload;
     download->is_writing = false;
     drop_upload(download);
     if (error == ERROR_DIGEST) {
@@ -305,13 +303,11 @@ static void disk_fails(struct download *download, enum error error, const struct
     }
 }
 
-static void appended_cb(struct upload *upload, void *data, enum error error,
-                        const struct reason *why)
+static void appended_cb(struct upload *, void *data, enum error error, const struct reason *why)
 {
     struct download *download = data;
     struct downloads *downloads = download->downloads;
 
-    (void)upload;
     download->is_writing = false;
     piece_queue_skip(&download->pending, piece_queue_first(&download->pending).size);
     if (error != OK) {

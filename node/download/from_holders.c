@@ -77,9 +77,8 @@ static void cancel(struct source *source)
     holder_read_cancel(&request->read);
 }
 
-static bool sets_pace(const struct source *source)
+static bool sets_pace(const struct source *)
 {
-    (void)source;
     return true;
 }
 

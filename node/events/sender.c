@@ -257,11 +257,8 @@ void event_sender_counts(struct event_sender *sender, struct bytes webhook,
 /* --- progress --------------------------------------------------------------------------------- */
 
 /* The next turn finds again what could not be stored. */
-static void stored_cb(struct periodic_proposal *request, enum error error,
-                      const struct command_result *result)
+static void stored_cb(struct periodic_proposal *request, enum error, const struct command_result *)
 {
-    (void)error;
-    (void)result;
     periodic_soon(&container_of(request, struct event_sender, progress)->job, 0);
 }
 

@@ -380,13 +380,10 @@ static bool commit_next(struct promoter *promoter)
     return has_command || promoter->current != NULL;
 }
 
-static void awaited_cb(struct periodic_proposal *request, enum error error,
-                       const struct command_result *result)
+static void awaited_cb(struct periodic_proposal *request, enum error, const struct command_result *)
 {
     struct promoter *promoter = container_of(request, struct promoter, propose);
 
-    (void)error;
-    (void)result;
     if (!periodic_is_closing(&promoter->job)) {
         propose_next(promoter);
     }

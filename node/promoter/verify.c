@@ -229,13 +229,12 @@ static void propose_subcharts(struct verify *verify)
 
 /* Runs in libuv's pool, like everything below up to verify_former_work(). */
 static enum error fetch(void *data, const struct digest *digest, size_t max, struct buffer *out,
-                        struct reason *why)
+                        struct reason *)
 {
     struct verify *verify = data;
     bool is_last;
     size_t i;
 
-    (void)why;
     for (i = 0; i < verify->n_blobs; i++) {
         struct verify_blob *blob = &verify->blobs[i];
 

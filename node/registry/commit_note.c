@@ -39,11 +39,8 @@ static void note_end(struct note *note)
     free(note);
 }
 
-static void proposed_cb(struct control_propose *request, enum error error,
-                        const struct command_result *result)
+static void proposed_cb(struct control_propose *request, enum error, const struct command_result *)
 {
-    (void)error;
-    (void)result;
     note_end(request->data);
 }
 

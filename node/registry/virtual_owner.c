@@ -146,11 +146,10 @@ static void propose(struct owner_search *search, struct control_propose *request
 
 /* A refusal means that the virtual repository has changed: the request is checked again anyway. */
 static void settled_cb(struct control_propose *request, enum error error,
-                       const struct command_result *result)
+                       const struct command_result *)
 {
     struct owner_search *search = request->data;
 
-    (void)result;
     if (error == OK || search->is_push) {
         request_goes_on(search);
     } else if (wait_ends(search)) {

@@ -116,13 +116,11 @@ static enum reason_code specific_reason(const struct peer_request *request,
     return reason != general.reason ? reason : REASON_NONE;
 }
 
-static void fetch_owner_done(struct peer_request *request, enum error error,
-                             const struct reason *why)
+static void fetch_owner_done(struct peer_request *request, enum error error, const struct reason *)
 {
     struct owner_fetch *fetch = container_of(request, struct owner_fetch, request);
     struct remote_answer *answer;
 
-    (void)why;
     fetch->is_asking = false;
     if (error == OK && peer_status(request) == 200 && buffer_status(&fetch->bytes) == OK &&
         remote_answer_read(buffer_view(&fetch->bytes), &answer) == OK) {

@@ -495,9 +495,8 @@ static void asked_cb(struct upstream_request *request, enum error error, const s
 }
 
 /* Only the blob's size is needed. */
-static void ignore_piece(struct upstream_request *request, struct bytes piece)
+static void ignore_piece(struct upstream_request *, struct bytes piece)
 {
-    (void)request;
     (void)piece;
 }
 

@@ -240,9 +240,8 @@ static void manifest_saved(struct pool_work *work)
 }
 
 /* Ensures that the callback is not called inside record_manifest(). */
-static void manifest_refuse(struct pool_work *work)
+static void manifest_refuse(struct pool_work *)
 {
-    (void)work;
 }
 
 void record_manifest(struct remotes *remotes, const char *repository, const struct digest *digest,
@@ -404,9 +403,8 @@ struct link_task {
     uint64_t size;
 };
 
-static void linked_cb(void *data, enum error error, const struct reason *why)
+static void linked_cb(void *, enum error error, const struct reason *why)
 {
-    (void)data;
     if (error != OK) { /* The next pull tries again. */
         LOG_DEBUG("a blob was not linked: %s", why->text);
     }

@@ -17,10 +17,8 @@
 
 #include <stdlib.h>
 
-static void refreshed_cb(struct remote_ask *ask, const struct remote_answer *answer,
-                         uint64_t age_ms)
+static void refreshed_cb(struct remote_ask *ask, const struct remote_answer *, uint64_t age_ms)
 {
-    (void)answer;
     (void)age_ms;
     free(ask);
 }

@@ -334,13 +334,12 @@ static void done_cb(struct hop *hop, void *data, enum error error, const struct 
 
 /* --- a try ------------------------------------------------------------------------------------ */
 
-static size_t body_cb(struct hop *hop, void *data, uint64_t offset, uint8_t *out, size_t size)
+static size_t body_cb(struct hop *, void *data, uint64_t offset, uint8_t *out, size_t size)
 {
     struct s3_call *call = data;
     struct s3_counts *counts = call->s3->options.counts;
     size_t n = payload_read(call->payload, offset, out, size);
 
-    (void)hop;
     if (counts != NULL) {
         counts->bytes_sent += n;
     }

@@ -101,11 +101,10 @@ static void forget(struct s3_role *role)
 
 static void done_cb(struct hop *hop, void *data, enum error error, const struct reason *failure);
 
-static size_t body_cb(struct hop *hop, void *data, uint64_t offset, uint8_t *out, size_t size)
+static size_t body_cb(struct hop *, void *data, uint64_t offset, uint8_t *out, size_t size)
 {
     const struct s3_role *role = data;
 
-    (void)hop;
     memcpy(out, role->body.data + offset, size);
     return size;
 }

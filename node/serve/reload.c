@@ -309,9 +309,8 @@ const struct config *reload_config(const struct node *node)
 }
 
 /* The loop waits for work in the pool by itself, and the node outlives the loop. */
-static void stopped_cb(void *data)
+static void stopped_cb(void *)
 {
-    (void)data;
 }
 
 void reload_stop(struct reload *reload)

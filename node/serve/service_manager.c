@@ -45,9 +45,8 @@ static void tell(const char *message)
     }
 }
 
-static void watchdog_cb(uv_timer_t *watchdog)
+static void watchdog_cb(uv_timer_t *)
 {
-    (void)watchdog;
     tell("WATCHDOG=1");
 }
 

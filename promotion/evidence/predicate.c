@@ -158,14 +158,13 @@ static enum error read_vsa(const json_t *predicate, const struct signer *signer,
     return OK;
 }
 
-static enum error read_test_result(const json_t *predicate, const struct signer *signer,
-                                   json_t *details, struct refusal *refusal)
+static enum error read_test_result(const json_t *predicate, const struct signer *, json_t *details,
+                                   struct refusal *refusal)
 {
     static const char *const lists[] = {"configuration", "failedTests", "warnedTests"};
     const char *result;
     enum error error = need_text(json_object_get(predicate, "result"), "result", &result, refusal);
 
-    (void)signer;
     if (error != OK) {
         return error;
     }
@@ -188,13 +187,12 @@ static enum error read_test_result(const json_t *predicate, const struct signer 
     return OK;
 }
 
-static enum error read_review(const json_t *predicate, const struct signer *signer, json_t *details,
+static enum error read_review(const json_t *predicate, const struct signer *, json_t *details,
                               struct refusal *refusal)
 {
     const char *result;
     enum error error = need_text(json_object_get(predicate, "result"), "result", &result, refusal);
 
-    (void)signer;
     set_text(details, "result", json_object_get(predicate, "result"));
     report_set_time(details, "time", json_object_get(predicate, "timestamp"));
     return error;
@@ -258,10 +256,9 @@ static enum error read_scanners(const json_t *predicate, const struct signer *si
     return error;
 }
 
-static enum error read_sbom(const json_t *predicate, const struct signer *signer, json_t *details,
+static enum error read_sbom(const json_t *predicate, const struct signer *, json_t *details,
                             struct refusal *refusal)
 {
-    (void)signer;
     return report_sbom(predicate, details, refusal);
 }
 

@@ -188,9 +188,8 @@ static bool is_promoted(const struct gate_input *input, struct bytes repository,
     return false;
 }
 
-static bool is_quarantine(const void *data, const struct hold *hold)
+static bool is_quarantine(const void *, const struct hold *hold)
 {
-    (void)data;
     return hold->kind == HOLD_QUARANTINE;
 }
 

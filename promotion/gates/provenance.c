@@ -99,15 +99,13 @@ static enum error parse_vsa(const struct gate_document *document, struct gate *g
 
 /* --- deciding --------------------------------------------------------------------------------- */
 
-static bool is_provenance(const struct evidence_case *one, const struct evidence_fact *fact)
+static bool is_provenance(const struct evidence_case *, const struct evidence_fact *fact)
 {
-    (void)one;
     return evidence_type_is_provenance(fact->predicate_type);
 }
 
-static bool is_vsa(const struct evidence_case *one, const struct evidence_fact *fact)
+static bool is_vsa(const struct evidence_case *, const struct evidence_fact *fact)
 {
-    (void)one;
     return bytes_equal_string(fact->predicate_type, EVIDENCE_VSA);
 }
 
@@ -238,13 +236,11 @@ static void explain(struct evidence_case *one, const struct evidence_fact *fact)
     json_decref(details);
 }
 
-static void verifier_of(const struct evidence_case *one, const struct evidence_fact *fact,
+static void verifier_of(const struct evidence_case *, const struct evidence_fact *,
                         const json_t *details, struct digest *out)
 {
     struct bytes verifier = json_member_bytes(details, "verifier");
 
-    (void)one;
-    (void)fact;
     *out = (struct digest){};
     if (verifier.size > 0) {
         digest_of(DIGEST_SHA256, verifier, out);

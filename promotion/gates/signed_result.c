@@ -47,15 +47,13 @@ static enum error parse_review(const struct gate_document *document, struct gate
     return evidence_rule_parse(document, "signers", &settings->rule, why);
 }
 
-static bool is_test(const struct evidence_case *one, const struct evidence_fact *fact)
+static bool is_test(const struct evidence_case *, const struct evidence_fact *fact)
 {
-    (void)one;
     return bytes_equal_string(fact->predicate_type, PREDICATE_TEST_RESULT);
 }
 
-static bool is_review(const struct evidence_case *one, const struct evidence_fact *fact)
+static bool is_review(const struct evidence_case *, const struct evidence_fact *fact)
 {
-    (void)one;
     return bytes_equal_string(fact->predicate_type, PREDICATE_HUMAN_REVIEW);
 }
 

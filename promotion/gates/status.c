@@ -394,12 +394,11 @@ static bool can_report(struct catalog_txn *txn, const json_t *reporters)
             !user.is_blocked);
 }
 
-static bool lacks_people(const struct gate *gate, const struct stage *stage,
+static bool lacks_people(const struct gate *gate, const struct stage *,
                          struct account_search *accounts, struct reason *why)
 {
     const struct status_settings *settings = gate->settings;
 
-    (void)stage;
     for (size_t i = 0; i < settings->n; i++) {
         if (!can_report(accounts->txn, settings->contexts[i].reporters)) {
             snprintf(why->text, sizeof why->text, "no account exists that may report the check %s",

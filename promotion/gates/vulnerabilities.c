@@ -122,13 +122,11 @@ static bool is_recent(const struct evidence_case *one, const struct evidence_fac
 }
 
 /* The source is the scanner's URI without its version. */
-static void scanner_of(const struct evidence_case *one, const struct evidence_fact *fact,
+static void scanner_of(const struct evidence_case *, const struct evidence_fact *,
                        const json_t *details, struct digest *out)
 {
     const char *scanner = json_member_string(details, "scanner");
 
-    (void)one;
-    (void)fact;
     digest_of(DIGEST_SHA256, bytes_of(scanner, scanner != NULL ? strcspn(scanner, "@") : 0), out);
 }
 

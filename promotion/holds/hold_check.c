@@ -59,9 +59,8 @@ static size_t count_people(const struct check *check, const struct hold *freeze)
     return exemptions.n;
 }
 
-static bool is_no_freeze(const void *data, const struct hold *hold)
+static bool is_no_freeze(const void *, const struct hold *hold)
 {
-    (void)data;
     return hold->kind != HOLD_FREEZE;
 }
 

@@ -174,9 +174,8 @@ static bool is_current(struct catalog_txn *txn, const struct stage *stage,
     return is_so;
 }
 
-static bool is_quarantine(const void *data, const struct hold *hold)
+static bool is_quarantine(const void *, const struct hold *hold)
 {
-    (void)data;
     return hold->kind == HOLD_QUARANTINE;
 }
 

@@ -164,11 +164,10 @@ static uint64_t count_kept(struct judging *judging, const struct retention_rule 
     return n_kept;
 }
 
-static bool visit_newest(struct judging *judging, struct bytes tag, const struct digest *digest,
+static bool visit_newest(struct judging *judging, struct bytes tag, const struct digest *,
                          uint64_t pushed_ms)
 {
     (void)tag;
-    (void)digest;
     if (judging->bounds.newest_ms == 0 || pushed_ms < judging->bounds.newest_ms) {
         judging->bounds.newest_ms = pushed_ms;
     }
@@ -182,10 +181,9 @@ static bool visit_image(struct judging *judging, struct bytes tag, const struct 
            visit_newest(judging, tag, digest, pushed_ms);
 }
 
-static bool visit_version(struct judging *judging, struct bytes tag, const struct digest *digest,
+static bool visit_version(struct judging *judging, struct bytes tag, const struct digest *,
                           uint64_t pushed_ms)
 {
-    (void)digest;
     version_ranks_add(&judging->bounds.versions, tag, pushed_ms);
     return true;
 }
@@ -199,12 +197,11 @@ static bool read_old_version(struct bytes tag, struct version *out)
 }
 
 /* A tag that is not a version counts as the lowest possible one, so it proves nothing. */
-static bool visit_old_version(struct judging *judging, struct bytes tag,
-                              const struct digest *digest, uint64_t pushed_ms)
+static bool visit_old_version(struct judging *judging, struct bytes tag, const struct digest *,
+                              uint64_t pushed_ms)
 {
     struct version version;
 
-    (void)digest;
     (void)pushed_ms;
     if (!read_old_version(tag, &version)) {
         version = (struct version){.n = 0};

@@ -149,9 +149,8 @@ static void on_ended(struct stream *stream)
     link_close(link_of(stream), ERROR_PEER, "the other side closed the connection");
 }
 
-static void on_drained(struct stream *stream)
+static void on_drained(struct stream *)
 {
-    (void)stream;
 }
 
 static void on_closed(struct stream *stream, enum error why, const char *text)

@@ -318,10 +318,9 @@ void command_clock_check(struct buffer *out, const struct command_id *id)
     pack_array(out, 0);
 }
 
-void apply_clock_check(const struct command_context *context, struct unpacker *body,
+void apply_clock_check(const struct command_context *, struct unpacker *body,
                        struct outcome *outcome)
 {
-    (void)context;
     unpack_array_of(body, 0);
     (void)body_check(body, outcome);
 }

@@ -120,9 +120,8 @@ static void fill(struct storage *storage, uv_loop_t *loop, uint64_t n, uint64_t 
     }
 }
 
-static void closed_cb(void *data)
+static void closed_cb(void *)
 {
-    (void)data;
 }
 
 int main(int argc, char **argv)

@@ -28,11 +28,10 @@ static void fix_sum(uint8_t *block)
 }
 
 /* Content lies inside the file, and no path leads out. */
-static enum error check_entry(void *data, const struct tar_entry *entry, struct reason *why)
+static enum error check_entry(void *data, const struct tar_entry *entry, struct reason *)
 {
     const size_t *size = data;
 
-    (void)why;
     CHECK(entry->offset <= *size && entry->size <= *size - entry->offset);
     CHECK(entry->offset >= TAR_BLOCK && entry->offset % TAR_BLOCK == 0);
     CHECK(entry->path[0] != '/' && strstr(entry->path, "/../") == NULL);

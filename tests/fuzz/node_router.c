@@ -11,9 +11,8 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void handler(struct exchange *exchange)
+static void handler(struct exchange *)
 {
-    (void)exchange;
 }
 
 static const struct route routes[] = {

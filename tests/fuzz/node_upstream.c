@@ -50,10 +50,8 @@ static void read_page(const struct page_form *form, struct bytes link, struct by
     buffer_release(&next);
 }
 
-static bool check_image(void *data, const struct digest *digest, const char *tag,
-                        uint64_t pushed_ms)
+static bool check_image(void *, const struct digest *digest, const char *tag, uint64_t pushed_ms)
 {
-    (void)data;
     (void)tag;
     CHECK(digest->size > 0);
     return pushed_ms % 2 == 0;

@@ -22,10 +22,8 @@
 
 /* --- the worker ------------------------------------------------------------------------------- */
 
-static bool is_own_port(void *data, const struct sockaddr *address)
+static bool is_own_port(void *, const struct sockaddr *)
 {
-    (void)data;
-    (void)address;
     return false;
 }
 

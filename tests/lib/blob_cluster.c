@@ -54,21 +54,18 @@ void control_propose(struct worker *worker, struct control_propose *request, con
 }
 
 /* Without a setting of the test, no node has reported its disk yet. */
-void control_signs(struct control *control, uint64_t signs)
+void control_signs(struct control *, uint64_t signs)
 {
-    (void)control;
     (void)signs;
 }
 
-void control_note_current(struct control *control, uint64_t age_ms)
+void control_note_current(struct control *, uint64_t age_ms)
 {
-    (void)control;
     (void)age_ms;
 }
 
-void control_status(struct control *control, struct consensus_status *out)
+void control_status(struct control *, struct consensus_status *out)
 {
-    (void)control;
     pthread_mutex_lock(&cluster.lock);
     *out = cluster.status;
     pthread_mutex_unlock(&cluster.lock);
@@ -105,9 +102,8 @@ static void late_apply(void)
 }
 
 void control_propose_authorized(struct worker *worker, struct control_propose *request,
-                                const struct buffer *auth, control_propose_cb cb)
+                                const struct buffer *, control_propose_cb cb)
 {
-    (void)auth;
     control_propose(worker, request, cb);
 }
 
@@ -362,11 +358,10 @@ static void cluster_members(void)
     }
 }
 
-int cluster_setup(void **state)
+int cluster_setup(void **)
 {
     char path[96], host[16], internal[32];
 
-    (void)state;
     loopback_host(host);
     snprintf(internal, sizeof internal, "%s:0", host);
     (void)signal(SIGPIPE, SIG_IGN); /* Like the program. */
@@ -396,9 +391,8 @@ int cluster_setup(void **state)
     return 0;
 }
 
-int cluster_teardown(void **state)
+int cluster_teardown(void **)
 {
-    (void)state;
     for (unsigned i = 0; i < NODES; i++) {
         struct test_node *node = &cluster.nodes[i];
 

@@ -51,9 +51,8 @@ static content_step next_step;
 static const void *next_data;
 
 static void apply_step(const struct command_context *context, struct unpacker *body,
-                       struct outcome *outcome)
+                       struct outcome *)
 {
-    (void)outcome;
     (void)unpack_nil(body);
     next_step(context, next_data);
 }

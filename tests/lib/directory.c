@@ -23,12 +23,9 @@ size_t test_directory_count(const char *path, const char *part)
     return n;
 }
 
-static int test_directory_visit(const char *path, const struct stat *info, int type,
-                                struct FTW *walk)
+static int test_directory_visit(const char *path, const struct stat *, int type, struct FTW *)
 {
-    (void)info;
     (void)type;
-    (void)walk;
     return remove(path);
 }
 

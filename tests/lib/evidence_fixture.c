@@ -143,12 +143,11 @@ void fixture_layer(struct evidence_fixture *fixture, const char *media_type, jso
 }
 
 enum error fixture_fetch(void *data, const struct digest *digest, size_t max, struct buffer *out,
-                         struct reason *why)
+                         struct reason *)
 {
     struct evidence_fixture *fixture = data;
     struct digest actual;
 
-    (void)why;
     for (size_t i = 0; i < fixture->n_blobs; i++) {
         digest_of(DIGEST_SHA256, fixture->blobs[i], &actual);
         if (digest_equal(&actual, digest)) {

@@ -295,16 +295,12 @@ void upstream_cancel(struct upstream_request *request)
     }
 }
 
-bool upstream_is_silent(struct worker *worker, const struct remote_record *remote)
+bool upstream_is_silent(struct worker *, const struct remote_record *)
 {
-    (void)worker;
-    (void)remote;
     return false;
 }
 
-bool upstream_is_short(struct worker *worker, const struct remote_record *remote)
+bool upstream_is_short(struct worker *, const struct remote_record *)
 {
-    (void)worker;
-    (void)remote;
     return false;
 }

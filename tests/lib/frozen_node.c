@@ -2,9 +2,8 @@
 
 static atomic_bool is_frozen, is_thawed;
 
-static void freeze_run(struct task *task)
+static void freeze_run(struct task *)
 {
-    (void)task;
     atomic_store(&is_frozen, true);
     for (int i = 0; i < POLLS_MAX && !atomic_load(&is_thawed); i++) {
         usleep(10000);

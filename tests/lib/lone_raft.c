@@ -1,25 +1,21 @@
 #include "tests/lib/lone_raft.h"
 
-int machine_apply(struct raft_fsm *fsm, const struct raft_buffer *buffer, void **result)
+int machine_apply(struct raft_fsm *, const struct raft_buffer *, void **result)
 {
-    (void)fsm;
-    (void)buffer;
     *result = NULL;
     return 0;
 }
 
-int machine_snapshot(struct raft_fsm *fsm, struct raft_buffer **buffers, unsigned *n)
+int machine_snapshot(struct raft_fsm *, struct raft_buffer **buffers, unsigned *n)
 {
-    (void)fsm;
     *n = 1;
     *buffers = raft_malloc(sizeof **buffers);
     (*buffers)[0] = (struct raft_buffer){raft_calloc(1, 8), 8};
     return 0;
 }
 
-int machine_restore(struct raft_fsm *fsm, struct raft_buffer *buffer)
+int machine_restore(struct raft_fsm *, struct raft_buffer *buffer)
 {
-    (void)fsm;
     raft_free(buffer->base);
     return 0;
 }
@@ -29,9 +25,8 @@ static struct recorder *recorder_of(struct raft_io *io)
     return container_of(io, struct recorder, io);
 }
 
-static int recorder_init(struct raft_io *io, raft_id id, const char *address)
+static int recorder_init(struct raft_io *, raft_id id, const char *address)
 {
-    (void)io;
     (void)id;
     (void)address;
     return 0;
@@ -105,16 +100,14 @@ static int recorder_start(struct raft_io *io, unsigned ms, raft_io_tick_cb tick,
     return 0;
 }
 
-static int recorder_set_term(struct raft_io *io, raft_term term)
+static int recorder_set_term(struct raft_io *, raft_term term)
 {
-    (void)io;
     (void)term;
     return 0;
 }
 
-static int recorder_set_vote(struct raft_io *io, raft_id id)
+static int recorder_set_vote(struct raft_io *, raft_id id)
 {
-    (void)io;
     (void)id;
     return 0;
 }
@@ -134,11 +127,10 @@ static int recorder_send(struct raft_io *io, struct raft_io_send *request,
 }
 
 static int recorder_append(struct raft_io *io, struct raft_io_append *request,
-                           const struct raft_entry *entries, unsigned n, raft_io_append_cb cb)
+                           const struct raft_entry *, unsigned n, raft_io_append_cb cb)
 {
     struct recorder *recorder = recorder_of(io);
 
-    (void)entries;
     (void)n;
     assert_true(recorder->n_appends < 8);
     request->cb = cb;
@@ -146,18 +138,16 @@ static int recorder_append(struct raft_io *io, struct raft_io_append *request,
     return 0;
 }
 
-static int recorder_truncate(struct raft_io *io, raft_index index)
+static int recorder_truncate(struct raft_io *, raft_index index)
 {
-    (void)io;
     (void)index;
     return 0;
 }
 
 static int recorder_put(struct raft_io *io, unsigned trailing, struct raft_io_snapshot_put *request,
-                        const struct raft_snapshot *snapshot, raft_io_snapshot_put_cb cb)
+                        const struct raft_snapshot *, raft_io_snapshot_put_cb cb)
 {
     (void)trailing;
-    (void)snapshot;
     assert_null(recorder_of(io)->put);
     request->cb = cb;
     recorder_of(io)->put = request;
@@ -169,9 +159,8 @@ static raft_time recorder_time(struct raft_io *io)
     return recorder_of(io)->now;
 }
 
-static int recorder_random(struct raft_io *io, int min, int max)
+static int recorder_random(struct raft_io *, int min, int max)
 {
-    (void)io;
     (void)max;
     return min;
 }
@@ -215,9 +204,8 @@ void lone_open(struct lone *lone)
     lone_open_with(lone, false, 0);
 }
 
-static void closed(struct raft *raft)
+static void closed(struct raft *)
 {
-    (void)raft;
 }
 
 void lone_stored(struct lone *lone)

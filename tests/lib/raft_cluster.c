@@ -41,9 +41,8 @@ void *counter_snapshot_open(void *data, uint64_t *index)
 
 enum error counter_snapshot_write(void *view,
                                   enum error (*sink)(void *sink_data, struct bytes piece),
-                                  void *sink_data, struct reason *why)
+                                  void *sink_data, struct reason *)
 {
-    (void)why;
     return sink(sink_data, bytes_of(view, sizeof(struct counter)));
 }
 
@@ -192,9 +191,8 @@ void member_start(struct node *node, bool bootstraps, bool keeps)
 
 /* --- waiting --------------------------------------------------------------------------------- */
 
-static void wake_cb(uv_timer_t *timer)
+static void wake_cb(uv_timer_t *)
 {
-    (void)timer;
 }
 
 bool cluster_wait(struct cluster *cluster, bool (*holds)(void *data), void *data,
@@ -213,9 +211,8 @@ bool cluster_wait(struct cluster *cluster, bool (*holds)(void *data), void *data
     return true;
 }
 
-bool never_holds(void *data)
+bool never_holds(void *)
 {
-    (void)data;
     return false;
 }
 
@@ -360,11 +357,9 @@ void cluster_slow_down(struct cluster *cluster)
     }
 }
 
-int remove_file(const char *path, const struct stat *stat, int type, struct FTW *ftw)
+int remove_file(const char *path, const struct stat *, int type, struct FTW *)
 {
-    (void)stat;
     (void)type;
-    (void)ftw;
     return remove(path);
 }
 

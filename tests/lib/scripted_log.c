@@ -8,16 +8,14 @@
 
 struct scripted_log scripted_log;
 
-void control_status(struct control *control, struct consensus_status *out)
+void control_status(struct control *, struct consensus_status *out)
 {
-    (void)control;
     *out = scripted_log.status;
     out->id = scripted.self.id;
 }
 
-void control_read(struct worker *worker, struct control_read *request, control_read_cb cb)
+void control_read(struct worker *, struct control_read *request, control_read_cb cb)
 {
-    (void)worker;
     assert_null(scripted_log.read);
     request->cb = cb;
     scripted_log.read = request;

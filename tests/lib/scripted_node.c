@@ -87,9 +87,8 @@ void peer_request_stream(struct peer_request *request, int64_t length)
     call_of(request)->is_complete = false;
 }
 
-void peer_request_start(struct peers *peers, struct peer_request *request)
+void peer_request_start(struct peers *, struct peer_request *request)
 {
-    (void)peers;
     call_of(request)->request = request;
 }
 
@@ -149,23 +148,20 @@ const char *peer_answer_header(const struct peer_request *request, const char *n
     return "";
 }
 
-uint64_t peers_self(const struct peers *peers)
+uint64_t peers_self(const struct peers *)
 {
-    (void)peers;
     return scripted.self.id;
 }
 
-bool peers_is_closing(const struct peers *peers)
+bool peers_is_closing(const struct peers *)
 {
-    (void)peers;
     return scripted.is_closing;
 }
 
-bool peers_avoids(const struct peers *peers, uint64_t member)
+bool peers_avoids(const struct peers *, uint64_t member)
 {
     uint64_t ids[MEMBERS_MAX];
 
-    (void)peers;
     return members_contain(ids, scripted_ids(scripted.down, ids), member);
 }
 
@@ -174,20 +170,18 @@ bool peers_is_down(const struct peers *peers, uint64_t member)
     return peers_avoids(peers, member);
 }
 
-bool peers_is_far(struct peers *peers, uint64_t member)
+bool peers_is_far(struct peers *, uint64_t member)
 {
     struct placement placement;
 
-    (void)peers;
     placement_here(&scripted.worker, &placement);
     return placement_count_far(&placement, &member, 1) > 0;
 }
 
-struct peer_name peers_name(const struct peers *peers, uint64_t member)
+struct peer_name peers_name(const struct peers *, uint64_t member)
 {
     struct peer_name name;
 
-    (void)peers;
     snprintf(name.text, sizeof name.text, "node-%u", (unsigned)member);
     return name;
 }
@@ -198,50 +192,42 @@ struct peer_name peer_name_of(const struct peer_request *request)
 }
 
 /* The order stays, so tests must list the members of the standby site last. */
-void peers_near_first(struct peers *peers, uint64_t *ids, size_t n)
+void peers_near_first(struct peers *, uint64_t *ids, size_t n)
 {
-    (void)peers;
     (void)ids;
     (void)n;
 }
 
-REPLACEABLE void forget_upload_at(struct worker *worker, uint64_t member, const char *uuid)
+REPLACEABLE void forget_upload_at(struct worker *, uint64_t member, const char *uuid)
 {
-    (void)worker;
     (void)uuid;
     list_add(&scripted.forgotten, member);
 }
 
 /* --- in place of the repair, the log's time and the server ------------------------------------ */
 
-REPLACEABLE void repair_note_holder(struct repair *repair, uint64_t node,
-                                    const struct digest *digest, uint64_t as_of_ms)
+REPLACEABLE void repair_note_holder(struct repair *, uint64_t node, const struct digest *digest,
+                                    uint64_t as_of_ms)
 {
-    (void)repair;
     (void)as_of_ms;
     list_add(&scripted.noted, node);
     scripted.last_noted = *digest;
 }
 
-REPLACEABLE void repair_request(struct repair *repair, const struct digest *digest)
+REPLACEABLE void repair_request(struct repair *, const struct digest *)
 {
-    (void)repair;
-    (void)digest;
     scripted.n_repairs++;
 }
 
-REPLACEABLE void repair_note_write_failure(struct repair *repair, const struct digest *digest,
-                                           const struct reason *why)
+REPLACEABLE void repair_note_write_failure(struct repair *, const struct digest *digest,
+                                           const struct reason *)
 {
-    (void)repair;
-    (void)why;
     scripted.n_unwritten++;
     scripted.unwritten = *digest;
 }
 
-uint64_t agreed_stamp_ms(const struct worker *worker)
+uint64_t agreed_stamp_ms(const struct worker *)
 {
-    (void)worker;
     return scripted.fixture.time_ms;
 }
 
@@ -250,9 +236,8 @@ uint64_t agreed_time_ms(const struct worker *worker)
     return agreed_stamp_ms(worker);
 }
 
-void file_close_in_pool(uv_loop_t *loop, int fd)
+void file_close_in_pool(uv_loop_t *, int fd)
 {
-    (void)loop;
     assert_int_equal(close(fd), 0);
 }
 
@@ -268,9 +253,8 @@ int clock_gettime(clockid_t id, struct timespec *out)
     return 0;
 }
 
-uint64_t uv_now(const uv_loop_t *loop)
+uint64_t uv_now(const uv_loop_t *)
 {
-    (void)loop;
     return scripted.now_ms;
 }
 
@@ -471,9 +455,8 @@ static void open_uploads(uint64_t free_min)
                                                .free_min = free_min});
 }
 
-static void uploads_closed_cb(void *data)
+static void uploads_closed_cb(void *)
 {
-    (void)data;
     scripted.content.uploads = NULL;
 }
 

@@ -16,11 +16,10 @@ uint8_t snapshot_byte(uint64_t at)
     return (uint8_t)(at * 13 + at / 255);
 }
 
-static void *snapshot_open(void *data, struct bytes token, uint64_t *size, struct reason *why)
+static void *snapshot_open(void *, struct bytes token, uint64_t *size, struct reason *why)
 {
     struct reader *reader;
 
-    (void)data;
     if (token.size != sizeof *size) {
         (void)(fail)(why, ERROR_NOT_FOUND, "no such snapshot");
         return NULL;
@@ -31,11 +30,10 @@ static void *snapshot_open(void *data, struct bytes token, uint64_t *size, struc
     return reader;
 }
 
-static enum error snapshot_read(void *data, void *out, size_t size, size_t *n, struct reason *why)
+static enum error snapshot_read(void *data, void *out, size_t size, size_t *n, struct reason *)
 {
     struct reader *reader = data;
 
-    (void)why;
     for (*n = 0; *n < size && reader->at < reader->size; (*n)++) {
         ((uint8_t *)out)[*n] = snapshot_byte(reader->at++);
     }
@@ -48,11 +46,10 @@ static void snapshot_close(void *reader)
 }
 
 static void *snapshot_create(void *data, const struct raft_install_snapshot *about, uint64_t size,
-                             struct reason *why)
+                             struct reason *)
 {
     struct writer *writer = memory_zero(sizeof *writer);
 
-    (void)why;
     assert_int_equal(about->conf.n, 1);
     writer->node = data;
     writer->size = size;

@@ -175,12 +175,11 @@ static int stamp_time(TS_RESP_CTX *context, void *days, long *seconds, long *fra
     return 1;
 }
 
-static ASN1_INTEGER *stamp_serial(TS_RESP_CTX *context, void *data)
+static ASN1_INTEGER *stamp_serial(TS_RESP_CTX *context, void *)
 {
     ASN1_INTEGER *serial = ASN1_INTEGER_new();
 
     (void)context;
-    (void)data;
     ASN1_INTEGER_set(serial, 7);
     return serial;
 }

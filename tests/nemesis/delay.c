@@ -29,14 +29,11 @@ static long long now_ms(void)
     return (long long)now.tv_sec * 1000 + now.tv_nsec / 1000000;
 }
 
-static int arrived(struct nfq_q_handle *queue, struct nfgenmsg *message, struct nfq_data *data,
-                   void *unused)
+static int arrived(struct nfq_q_handle *queue, struct nfgenmsg *, struct nfq_data *data, void *)
 {
     struct nfqnl_msg_packet_hdr *packet = nfq_get_msg_packet_hdr(data);
     long long due = now_ms() + base + (spread > 0 ? random() % (spread + 1) : 0);
 
-    (void)message;
-    (void)unused;
     if (packet == NULL) {
         return 0;
     }

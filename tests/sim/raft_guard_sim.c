@@ -112,18 +112,14 @@ static int machine_apply(struct raft_fsm *fsm, const struct raft_buffer *buffer,
 }
 
 /* The fixture's truncate is broken after a snapshot, so none is taken. */
-static int machine_snapshot(struct raft_fsm *fsm, struct raft_buffer **buffers, unsigned *n)
+static int machine_snapshot(struct raft_fsm *, struct raft_buffer **, unsigned *n)
 {
-    (void)fsm;
-    (void)buffers;
     (void)n;
     return RAFT_BUSY;
 }
 
-static int machine_restore(struct raft_fsm *fsm, struct raft_buffer *buffer)
+static int machine_restore(struct raft_fsm *, struct raft_buffer *)
 {
-    (void)fsm;
-    (void)buffer;
     return RAFT_CORRUPT;
 }
 
@@ -135,11 +131,10 @@ struct submission {
     uint64_t id;
 };
 
-static void submission_cb(struct raft_apply *request, int status, void *result)
+static void submission_cb(struct raft_apply *request, int status, void *)
 {
     struct submission *submission = request->data;
 
-    (void)result;
     if (status == 0) {
         submission->sim->acked[submission->id] = true;
         submission->sim->n_acked++;

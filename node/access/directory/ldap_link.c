@@ -418,9 +418,8 @@ enum error ldap_link_search(struct ldap_link *link, const struct ldap_search *se
     return error == OK ? judge_search(link, search, &answer, why) : error;
 }
 
-static void see_match(void *data, const struct ldap_entry *entry)
+static void see_match(void *data, const struct ldap_entry *)
 {
-    (void)entry;
     *(bool *)data = true;
 }
 

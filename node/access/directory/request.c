@@ -174,11 +174,10 @@ static void tried_cb(struct directory_lookup *lookup)
     errand_tried(&request->errand, directory_lookup_result(lookup), &lookup->why);
 }
 
-static enum error try_here(struct errand *errand, struct reason *why)
+static enum error try_here(struct errand *errand, struct reason *)
 {
     struct directory_request *request = container_of(errand, struct directory_request, errand);
 
-    (void)why;
     if (errand->n_tried > 1) {
         request->lookup->until_ms = clock_monotonic_ms() + attempt_ms(request);
     }

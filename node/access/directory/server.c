@@ -34,9 +34,8 @@ static bool see_vendor(void *data, struct bytes value)
     return true;
 }
 
-static bool count(void *data, struct bytes value)
+static bool count(void *, struct bytes value)
 {
-    (void)data;
     (void)value;
     return true;
 }

@@ -22,9 +22,8 @@ static const char security_groups[] =
     "(|" READABLE("groupOfNames", "member") READABLE("groupOfMembers", "member")                   \
         READABLE("groupOfUniqueNames", "uniqueMember") READABLE("posixGroup", "memberUid") ")"
 
-static void see_any(void *data, const struct ldap_entry *entry)
+static void see_any(void *data, const struct ldap_entry *)
 {
-    (void)entry;
     *(bool *)data = true;
 }
 

@@ -25,14 +25,13 @@ static void tried_cb(struct outbound_request *http, enum error error, const stru
     errand_tried(&request->errand, result, &reason);
 }
 
-static enum error try_here(struct errand *errand, struct reason *why)
+static enum error try_here(struct errand *errand, struct reason *)
 {
     static const char *const wanted[] = {"WWW-Authenticate", NULL};
     struct issuer_request *request = container_of(errand, struct issuer_request, errand);
     const json_t *question = request->question;
     const char *headers[HEADERS_MAX + 1] = {NULL};
 
-    (void)why;
     for (size_t i = 0; i < HEADERS_MAX; i++) {
         headers[i] = json_string_value(json_array_get(json_object_get(question, "headers"), i));
     }

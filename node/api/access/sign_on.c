@@ -104,12 +104,11 @@ void sign_on_pass_on(struct sign_on *login, enum error refused)
 }
 
 static void confirmed_cb(struct control_propose *propose, enum error error,
-                         const struct command_result *result)
+                         const struct command_result *)
 {
     struct sign_on *login = propose->data;
 
     (void)error; /* The login counts anyway; access then lapses as if there had been no token. */
-    (void)result;
     login->next(login);
 }
 

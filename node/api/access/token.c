@@ -94,9 +94,8 @@ struct scope {
     struct bytes before, name, behind;
 };
 
-static bool may_not_cb(void *data, unsigned action, struct bytes repository)
+static bool may_not_cb(void *, unsigned action, struct bytes repository)
 {
-    (void)data;
     (void)action;
     (void)repository;
     return false;

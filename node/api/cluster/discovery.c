@@ -59,7 +59,7 @@ static bool take_nonce(struct exchange *exchange, char out[2 * DISCOVERY_NONCE_S
     return true;
 }
 
-static void answer_cb(struct exchange *exchange, const char *secret, void *data)
+static void answer_cb(struct exchange *exchange, const char *secret, void *)
 {
     struct worker *worker = exchange_worker(exchange);
     const struct self *self = worker->self;
@@ -69,7 +69,6 @@ static void answer_cb(struct exchange *exchange, const char *secret, void *data)
     struct join_token token = {.cluster = ""};
     uint8_t proof[32];
 
-    (void)data;
     snprintf(token.cluster, sizeof token.cluster, "%s", self->cluster);
     if (find_ca(worker, token.ca_sha256)) {
         json_object_set_new(body, "ca", hex_json(token.ca_sha256));

@@ -177,11 +177,10 @@ static void get_check(struct exchange *exchange)
     copy_check_start(&request->check);
 }
 
-static void commit_cb(struct upload *upload, void *data, enum error error, const struct reason *why)
+static void commit_cb(struct upload *, void *data, enum error error, const struct reason *why)
 {
     struct upload_request *request = data;
 
-    (void)upload;
     request->session->state = SESSION_SPENT;
     if (error != OK) {
         upload_request_fail(request, error, why);

@@ -203,17 +203,15 @@ static int enter_span_cb(MD_SPANTYPE type, void *detail, void *data)
     return result(builder);
 }
 
-static int leave_block_cb(MD_BLOCKTYPE type, void *detail, void *data)
+static int leave_block_cb(MD_BLOCKTYPE type, void *, void *data)
 {
     (void)type;
-    (void)detail;
     return leave(data);
 }
 
-static int leave_span_cb(MD_SPANTYPE type, void *detail, void *data)
+static int leave_span_cb(MD_SPANTYPE type, void *, void *data)
 {
     (void)type;
-    (void)detail;
     return leave(data);
 }
 

@@ -151,10 +151,8 @@ static struct image_scan scan_of(const struct change_pair *pair, const struct ch
 }
 
 /* Whether an image is scanned completely does not depend on the content of its blobs. */
-static const json_t *no_findings(struct scan_source *source, const struct digest *blob)
+static const json_t *no_findings(struct scan_source *, const struct digest *)
 {
-    (void)source;
-    (void)blob;
     return json_null();
 }
 

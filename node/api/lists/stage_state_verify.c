@@ -109,9 +109,8 @@ static bool needs_evidence(const struct pipeline *pipeline, const struct stage *
     return regate_has_gates(stage);
 }
 
-static void note_gates(struct stage_iterator *iterator, const struct stage_step *step)
+static void note_gates(struct stage_iterator *iterator, const struct stage_step *)
 {
-    (void)step;
     container_of(iterator, struct stage_verifier, iterator)->has_gates = true;
 }
 

@@ -156,10 +156,8 @@ static json_t *tag_json(struct catalog_txn *txn, const struct tags_view *in,
 #define SCAN_COST_MAX ((size_t)8 * 1024 * 1024)
 
 /* Without blobs, reports are not merged, so a count is the highest one of any report. */
-static const json_t *skip_findings(struct scan_source *source, const struct digest *blob)
+static const json_t *skip_findings(struct scan_source *, const struct digest *)
 {
-    (void)source;
-    (void)blob;
     return NULL;
 }
 

@@ -93,11 +93,10 @@ static void look(struct observer *observer, struct catalog_txn *txn)
 }
 
 /* The stream does not call this while its client is slow, so no further event is made meanwhile. */
-static bool poll_promotion(struct event_stream *stream, void *data)
+static bool poll_promotion(struct event_stream *stream, void *)
 {
     struct follower *follower = exchange_data(event_stream_exchange(stream));
 
-    (void)data;
     follower->stream = stream;
     if (!follower->has_looked) {
         return true;

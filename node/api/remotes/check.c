@@ -269,9 +269,8 @@ static void done_cb(struct upstream_request *request, enum error error, const st
     check_continue(check);
 }
 
-static void piece_cb(struct upstream_request *request, struct bytes piece)
+static void piece_cb(struct upstream_request *, struct bytes piece)
 {
-    (void)request;
     (void)piece;
 }
 

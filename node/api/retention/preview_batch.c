@@ -90,11 +90,10 @@ static bool has_stored_rule(const struct batch *batch)
     return false;
 }
 
-static bool tag_visit(void *data, struct bytes tag, const struct digest *digest)
+static bool tag_visit(void *data, struct bytes tag, const struct digest *)
 {
     struct batch *batch = data;
 
-    (void)digest;
     if (batch->found->tags++ < PREVIEW_BATCH_ROWS) {
         json_array_append_new(batch->found->rows,
                               json_pack("{s:o, s:o, s:s}", "repository",

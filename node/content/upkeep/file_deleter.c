@@ -339,10 +339,9 @@ static void walk_work(uv_work_t *work)
 }
 
 static void proposed_cb(struct periodic_proposal *propose, enum error error,
-                        const struct command_result *result)
+                        const struct command_result *)
 {
     (void)error; /* The next walk finds the files again. */
-    (void)result;
     file_deleter_next(container_of(propose, struct file_deleter, propose));
 }
 

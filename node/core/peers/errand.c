@@ -207,12 +207,11 @@ static enum errand_result read_answer(struct errand_call *call, enum error error
                                                                 : ERRAND_UNCLEAR;
 }
 
-static void done_cb(struct peer_request *request, enum error error, const struct reason *failure)
+static void done_cb(struct peer_request *request, enum error error, const struct reason *)
 {
     struct errand_call *call = container_of(request, struct errand_call, request);
     struct errand *errand = call->errand;
 
-    (void)failure;
     if (errand != NULL) {
         json_t *answer = NULL;
         struct reason why;

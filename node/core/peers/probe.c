@@ -63,11 +63,10 @@ static void unanswered(struct peers *peers, uint64_t member)
     }
 }
 
-static void probe_done(struct peer_request *probe, enum error error, const struct reason *why)
+static void probe_done(struct peer_request *probe, enum error error, const struct reason *)
 {
     struct peers *peers = probe->peers;
 
-    (void)why;
     peers->probe = NULL;
     if (error == OK) {
         answered(peers, probe->member);

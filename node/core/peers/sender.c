@@ -366,13 +366,12 @@ static bool can_begin_again(const struct sender *sender)
            request->answer == NULL && !request->canceled && !request->failed_idle;
 }
 
-static void closed(struct stream *stream, enum error why, const char *text)
+static void closed(struct stream *stream, enum error, const char *text)
 {
     struct sender *sender = container_of(stream, struct sender, stream);
     struct peer_request *request = sender->request;
     struct peers *peers = sender->peers;
 
-    (void)why;
     set_idle(sender, false);
     if (request != NULL && can_begin_again(sender)) {
         sender_start(request);

@@ -29,10 +29,8 @@ static void wait_release(struct applied_wait *wait)
     }
 }
 
-static void asked_cb(struct peer_request *request, enum error error, const struct reason *why)
+static void asked_cb(struct peer_request *request, enum error, const struct reason *)
 {
-    (void)error;
-    (void)why;
     wait_release(request->data);
 }
 

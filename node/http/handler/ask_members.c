@@ -67,12 +67,11 @@ static void answer_piece(struct peer_request *request, struct bytes piece)
     buffer_append(&container_of(request, struct call, request)->text, piece);
 }
 
-static void answer_done(struct peer_request *request, enum error error, const struct reason *why)
+static void answer_done(struct peer_request *request, enum error error, const struct reason *)
 {
     struct call *call = container_of(request, struct call, request);
     struct member_answer *answer = &call->answer;
 
-    (void)why;
     if (error == OK && peer_status(request) == 200 && buffer_status(&call->text) == OK) {
         answer->text = buffer_view(&call->text);
     }

@@ -78,13 +78,12 @@ static void away_end(struct away *away)
 
 static void away_timer_cb(uv_timer_t *timer);
 
-static void ping_done(struct peer_request *ping, enum error error, const struct reason *why)
+static void ping_done(struct peer_request *ping, enum error error, const struct reason *)
 {
     struct away *away = container_of(ping, struct away, ping);
     bool is_open = error == OK && (!away->is_stopping ||
                                    peer_answer_header(ping, FINISHING_UPLOADS_HEADER)[0] != '\0');
 
-    (void)why;
     if (is_open || error == ERROR_CANCELED) {
         away_end(away);
     } else {

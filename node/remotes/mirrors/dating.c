@@ -8,13 +8,10 @@
 #include "store/catalog/command.h"
 #include "store/catalog/mirrors/mirrored_dates.h"
 
-static void proposed_cb(struct control_propose *propose, enum error error,
-                        const struct command_result *result)
+static void proposed_cb(struct control_propose *propose, enum error, const struct command_result *)
 {
     struct dating *dating = container_of(propose, struct dating, propose);
 
-    (void)error;
-    (void)result;
     dating->cb(dating);
 }
 

@@ -191,11 +191,10 @@ static void consider(struct turn *turn, const struct mirrored *record)
 
 /* --- turns ------------------------------------------------------------------------------------ */
 
-static void synced_cb(struct sync *sync, void *data)
+static void synced_cb(struct sync *, void *data)
 {
     struct mirrors *mirrors = data;
 
-    (void)sync;
     mirrors->n_syncs--;
     if (!mirrors->is_stopping) {
         periodic_after(&mirrors->job, AGAIN_MS);

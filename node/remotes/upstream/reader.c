@@ -151,9 +151,8 @@ static void waits_cb(void *data, const struct reason *failure, uint64_t wait_ms)
     }
 }
 
-static void closed_cb(void *data)
+static void closed_cb(void *)
 {
-    (void)data;
 }
 
 static void stop_cb(struct task *task)

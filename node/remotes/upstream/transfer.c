@@ -267,11 +267,10 @@ void transfer_fail(struct upstream_transfer *transfer, const struct reason *why)
 
 /* --- receiving -------------------------------------------------------------------------------- */
 
-static void header_cb(struct hop *hop, void *data)
+static void header_cb(struct hop *, void *data)
 {
     struct upstream_transfer *transfer = data;
 
-    (void)hop;
     answer_begins(transfer);
     if (transfer->is_content && !transfer->has_header) {
         transfer->has_header = true;

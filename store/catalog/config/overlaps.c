@@ -15,11 +15,10 @@
 
 /* --- kinds of names --------------------------------------------------------------------------- */
 
-static bool remote_is_leaving(struct catalog_txn *txn, struct bytes name, struct bytes value)
+static bool remote_is_leaving(struct catalog_txn *, struct bytes name, struct bytes value)
 {
     struct remote_record remote;
 
-    (void)txn;
     remote_unpack(name, value, &remote);
     return remote.is_ending;
 }

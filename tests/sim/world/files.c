@@ -120,11 +120,10 @@ struct note {
     bool is_turn; /* The host's own proposal: one at a time. */
 };
 
-static void noted(struct proposal *proposal, enum error status, uint64_t index, struct bytes result)
+static void noted(struct proposal *proposal, enum error, uint64_t index, struct bytes result)
 {
     struct note *note = container_of(proposal, struct note, proposal);
 
-    (void)status;
     (void)index;
     (void)result;
     if (note->is_turn) {

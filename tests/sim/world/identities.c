@@ -170,9 +170,8 @@ enum error __wrap_tls_check_identity(struct bytes certificate, struct bytes key,
 
 /* --- parts of a node that are not here -------------------------------------------------------- */
 
-void ordered_take(struct node *node)
+void ordered_take(struct node *)
 {
-    (void)node;
 }
 
 bool client_tls_has_validity_problem(const struct config *config, struct tls_context *context,

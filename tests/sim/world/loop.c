@@ -395,9 +395,8 @@ int uv_cond_init(uv_cond_t *cond)
     return 0;
 }
 
-void uv_cond_destroy(uv_cond_t *cond)
+void uv_cond_destroy(uv_cond_t *)
 {
-    (void)cond;
 }
 
 void uv_cond_signal(uv_cond_t *cond)
@@ -431,9 +430,8 @@ int uv_sem_init(uv_sem_t *sem, unsigned value)
     return 0;
 }
 
-void uv_sem_destroy(uv_sem_t *sem)
+void uv_sem_destroy(uv_sem_t *)
 {
-    (void)sem;
 }
 
 void uv_sem_post(uv_sem_t *sem)

@@ -299,15 +299,13 @@ enum error stream_connect(struct stream *stream, uv_loop_t *loop, const char *ad
     return OK;
 }
 
-void stream_accept(struct stream *stream, uv_loop_t *loop, uv_stream_t *listener,
-                   struct tls_context *tls, uint64_t handshake_ms,
-                   const struct stream_events *events)
+void stream_accept(struct stream *stream, uv_loop_t *loop, uv_stream_t *, struct tls_context *tls,
+                   uint64_t handshake_ms, const struct stream_events *events)
 {
     struct host *host = loop_host(loop);
     struct end *from, *end;
     uint64_t at;
 
-    (void)listener;
     CHECK(host->n_pending > 0);
     from = host->pending[0];
     memmove(host->pending, host->pending + 1, --host->n_pending * sizeof *host->pending);
@@ -334,14 +332,13 @@ enum error __wrap_stream_listen(uv_tcp_t *listener, uv_loop_t *loop, const char 
                                 struct reason *why);
 enum error __wrap_stream_listen(uv_tcp_t *listener, uv_loop_t *loop, const char *address,
                                 bool shared, int backlog, uv_connection_cb on_connection,
-                                struct reason *why)
+                                struct reason *)
 {
     struct host *host = loop_host(loop);
 
     (void)address;
     (void)shared;
     (void)backlog;
-    (void)why;
     memset(listener, 0, sizeof *listener);
     listener->loop = loop;
     listener->type = UV_TCP;

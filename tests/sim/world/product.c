@@ -214,13 +214,12 @@ WRAPPED(int, log_enabled, enum log_level level)
 
 [[gnu::format(printf, 2, 3)]]
 void __wrap_log_line(enum log_level level, const char *format, ...);
-void __wrap_log_line(enum log_level level, const char *format, ...)
+void __wrap_log_line(enum log_level, const char *format, ...)
 {
     const struct host *host = host_current();
     char text[TRACE_WIDTH];
     va_list args;
 
-    (void)level;
     va_start(args, format);
     vsnprintf(text, sizeof text, format, args);
     va_end(args);

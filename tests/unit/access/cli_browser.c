@@ -25,7 +25,7 @@ static void read_list(const char *list, struct buffer *out)
     free(command);
 }
 
-static void test_browser__reads_a_list_of_commands(void **state)
+static void test_browser__reads_a_list_of_commands(void **)
 {
     static const struct {
         const char *list, *commands;
@@ -41,7 +41,6 @@ static void test_browser__reads_a_list_of_commands(void **state)
         {" : ", ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct buffer read;
 
@@ -51,12 +50,11 @@ static void test_browser__reads_a_list_of_commands(void **state)
     }
 }
 
-static void test_browser__leaves_out_what_is_too_long(void **state)
+static void test_browser__leaves_out_what_is_too_long(void **)
 {
     char *list = memory_zero(3 * BROWSER_COMMAND_MAX);
     struct buffer read;
 
-    (void)state;
     memset(list, 'x', BROWSER_COMMAND_MAX);
     memcpy(list + BROWSER_COMMAND_MAX, ":a 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15:b", 41);
     read_list(list, &read);

@@ -8,7 +8,7 @@
 
 #define NOW_MS 1800000000000ull
 
-static void test_kubelet__finds_the_registry_in_an_image(void **state)
+static void test_kubelet__finds_the_registry_in_an_image(void **)
 {
     static const struct {
         const char *image, *registry;
@@ -25,7 +25,6 @@ static void test_kubelet__finds_the_registry_in_an_image(void **state)
         {"", NULL},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         char *registry = kubelet_registry(cases[i].image);
 
@@ -39,14 +38,13 @@ static void test_kubelet__finds_the_registry_in_an_image(void **state)
     }
 }
 
-static void test_kubelet__keeps_a_key_for_half_of_the_time(void **state)
+static void test_kubelet__keeps_a_key_for_half_of_the_time(void **)
 {
     static const struct {
         int64_t left_ms;
         uint64_t kept_s;
     } cases[] = {{3600000, 1800}, {60000, 30}, {1999, 0}, {0, 0}, {-60000, 0}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         char expires[CLOCK_TEXT_MAX];
         json_t *key;

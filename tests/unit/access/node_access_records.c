@@ -24,12 +24,11 @@ static bool has_refusal(struct refusals *refusals, const char *request, struct b
     return is_found;
 }
 
-static void test_refusals__the_newest_ones_of_a_usual_size_are_found(void **state)
+static void test_refusals__the_newest_ones_of_a_usual_size_are_found(void **)
 {
     static const uint8_t text[REFUSAL_SIZE_MAX + 1];
     struct refusals *refusals = refusals_open();
 
-    (void)state;
     refusals_add(refusals, 0, "twice", BYTES_LITERAL("older"));
     refusals_add(refusals, 0, "longest", bytes_of(text, REFUSAL_SIZE_MAX));
     refusals_add(refusals, 0, "twice", BYTES_LITERAL("newer"));
@@ -47,11 +46,10 @@ static void test_refusals__the_newest_ones_of_a_usual_size_are_found(void **stat
     refusals_close(refusals);
 }
 
-static void test_refusals__one_account_displaces_none_of_the_others(void **state)
+static void test_refusals__one_account_displaces_none_of_the_others(void **)
 {
     struct refusals *refusals = refusals_open();
 
-    (void)state;
     refusals_add(refusals, 1, "first", BYTES_LITERAL("text"));
     refusals_add(refusals, 2, "displaced", BYTES_LITERAL("text"));
     for (unsigned i = 0; i < REFUSALS_MAX; i++) {
@@ -74,12 +72,11 @@ static void note_count(void *data, const char *provider, const char *result, uin
     }
 }
 
-static void test_login_counts__are_kept_by_provider_and_result(void **state)
+static void test_login_counts__are_kept_by_provider_and_result(void **)
 {
     struct login_counts *counts = login_counts_open();
     struct buffer found;
 
-    (void)state;
     login_counts_add(counts, "ldap", RESULT_WRONG);
     login_counts_add(counts, "sso", RESULT_TOO_MANY);
     login_counts_add(counts, "ldap", RESULT_WRONG);
@@ -117,11 +114,10 @@ static void assert_failures(struct provider_failures *failures, const char *expe
     buffer_release(&found);
 }
 
-static void test_provider_failures__end_by_provider_and_kind(void **state)
+static void test_provider_failures__end_by_provider_and_kind(void **)
 {
     struct provider_failures *failures = provider_failures_open();
 
-    (void)state;
     provider_failed(failures, "ldap", FAILURE_SILENT, "ldap is silent");
     provider_failed(failures, "sso", FAILURE_SILENT, "sso is silent");
     provider_failed(failures, "sso", FAILURE_SILENT, "sso is silent");
@@ -137,7 +133,7 @@ static void test_provider_failures__end_by_provider_and_kind(void **state)
     provider_failures_close(failures);
 }
 
-static void test_provider_failures__a_repeated_reason_is_logged_once(void **state)
+static void test_provider_failures__a_repeated_reason_is_logged_once(void **)
 {
     static const char *const reasons[] = {"first", "first", "second", "second"};
     struct provider_failures *failures = provider_failures_open();
@@ -145,7 +141,6 @@ static void test_provider_failures__a_repeated_reason_is_logged_once(void **stat
     FILE *log = tmpfile();
     char line[512];
 
-    (void)state;
     assert_non_null(log);
     assert_int_equal(dup2(fileno(log), STDERR_FILENO), STDERR_FILENO);
     for (size_t i = 0; i < sizeof reasons / sizeof reasons[0]; i++) {

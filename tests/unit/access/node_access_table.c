@@ -327,11 +327,10 @@ static unsigned methods_of(const struct route *route)
     return route->methods | ((route->methods & HTTP_GET_) ? HTTP_HEAD_ : 0u);
 }
 
-static void test_access_table__each_route_has_the_access_that_is_written_here(void **state)
+static void test_access_table__each_route_has_the_access_that_is_written_here(void **)
 {
     size_t i, k;
 
-    (void)state;
     for (i = 0; routes_of_peers[i] != NULL; i++) {
         const struct route *route;
 
@@ -352,11 +351,10 @@ static void test_access_table__each_route_has_the_access_that_is_written_here(vo
     }
 }
 
-static void test_access_table__nothing_is_written_that_is_not_there(void **state)
+static void test_access_table__nothing_is_written_that_is_not_there(void **)
 {
     size_t i, k;
 
-    (void)state;
     for (k = 0; k < sizeof expected / sizeof expected[0]; k++) {
         unsigned left = expected[k].methods;
 
@@ -375,12 +373,11 @@ static void test_access_table__nothing_is_written_that_is_not_there(void **state
     }
 }
 
-static void test_access_table__names_of_peers_start_with_internal(void **state)
+static void test_access_table__names_of_peers_start_with_internal(void **)
 {
     const char prefix[] = "/internal/";
     size_t k;
 
-    (void)state;
     for (k = 0; k < sizeof expected / sizeof expected[0]; k++) {
         bool is_of_peers = expected[k].access == ACCESS_PEER || expected[k].access == ACCESS_JOIN;
 

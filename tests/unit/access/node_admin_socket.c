@@ -39,13 +39,12 @@ static void stop(struct node *node)
     assert_int_equal(uv_loop_close(&node->loop), 0);
 }
 
-static void test_admin_socket__is_private_and_lasts_as_long_as_the_node(void **state)
+static void test_admin_socket__is_private_and_lasts_as_long_as_the_node(void **)
 {
     static const int name_sizes[] = {1, 200}; /* The second is too long for a socket address. */
     mode_t mask = umask(0);
     struct test_directory directory;
 
-    (void)state;
     test_directory_make(&directory);
     for (size_t i = 0; i < sizeof name_sizes / sizeof name_sizes[0]; i++) {
         char data_dir[300], file[400], path[ADMIN_SOCKET_PATH_MAX];
@@ -72,7 +71,7 @@ static void test_admin_socket__is_private_and_lasts_as_long_as_the_node(void **s
     umask(mask);
 }
 
-static void test_admin_route__takes_only_requests_for_its_node(void **state)
+static void test_admin_route__takes_only_requests_for_its_node(void **)
 {
     static const struct {
         const char *url;
@@ -93,7 +92,6 @@ static void test_admin_route__takes_only_requests_for_its_node(void **state)
     struct admin_route route;
     struct node node;
 
-    (void)state;
     test_directory_make(&directory);
     assert_int_equal(start(&node, directory.path), OK);
     admin_route_init(&route, SERVER "/", directory.path);
@@ -107,13 +105,12 @@ static void test_admin_route__takes_only_requests_for_its_node(void **state)
     test_directory_remove(&directory);
 }
 
-static void test_admin_route__never_returns_to_the_port(void **state)
+static void test_admin_route__never_returns_to_the_port(void **)
 {
     struct test_directory directory;
     struct admin_route route;
     struct node node;
 
-    (void)state;
     test_directory_make(&directory);
     admin_route_init(&route, SERVER, directory.path);
     assert_false(admin_route_applies(&route, SERVER));

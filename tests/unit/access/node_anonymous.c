@@ -35,7 +35,7 @@ static void expect(const struct call *call)
     }
 }
 
-static void test_anonymous_refusal__loopback_trusts_this_machine_alone(void **state)
+static void test_anonymous_refusal__loopback_trusts_this_machine_alone(void **)
 {
     static const struct call calls[] = {
         {OPEN_LOOPBACK, ALL, NEAR, "127.0.0.1:5000", false, NULL},
@@ -54,13 +54,12 @@ static void test_anonymous_refusal__loopback_trusts_this_machine_alone(void **st
     };
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof calls / sizeof calls[0]; i++) {
         expect(&calls[i]);
     }
 }
 
-static void test_anonymous_refusal__true_trusts_all_but_rebound_names(void **state)
+static void test_anonymous_refusal__true_trusts_all_but_rebound_names(void **)
 {
     static const struct call calls[] = {
         {OPEN_EVERYBODY, ALL, FAR, "registry.example", true, NULL},
@@ -77,7 +76,6 @@ static void test_anonymous_refusal__true_trusts_all_but_rebound_names(void **sta
     char own[256] = "";
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof calls / sizeof calls[0]; i++) {
         expect(&calls[i]);
     }

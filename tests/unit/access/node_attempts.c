@@ -25,14 +25,13 @@ static bool guess(struct attempts *attempts, const struct attempt_origin *origin
     return attempts_begin(attempts, origin, mac, now_ms);
 }
 
-static void test_attempts__delay_doubles(void **state)
+static void test_attempts__delay_doubles(void **)
 {
     struct attempt_origin alice = origin_of("alice", office);
     struct attempts *attempts = attempts_open();
     uint64_t now_ms = 1000, expected = 1000;
     unsigned i;
 
-    (void)state;
     for (i = 1; i <= ATTEMPTS_FREE; i++) {
         assert_int_equal(attempts_wait_ms(attempts, alice.pair, now_ms), 0);
         assert_true(guess(attempts, &alice, i, now_ms));
@@ -47,14 +46,13 @@ static void test_attempts__delay_doubles(void **state)
     attempts_close(attempts);
 }
 
-static void test_attempts__others_do_not_wait(void **state)
+static void test_attempts__others_do_not_wait(void **)
 {
     struct attempt_origin alice = origin_of("alice", office), away = origin_of("alice", home);
     struct attempt_origin bob = origin_of("bob", office), renewed;
     struct attempts *attempts = attempts_open();
     unsigned i;
 
-    (void)state;
     for (i = 0; i < 20; i++) {
         guess(attempts, &alice, i + 1, 1000);
     }
@@ -75,13 +73,12 @@ static void test_attempts__others_do_not_wait(void **state)
 }
 
 /* Machines that repeat old passwords for ever lock nobody out. */
-static void test_attempts__the_same_passwords_count_once(void **state)
+static void test_attempts__the_same_passwords_count_once(void **)
 {
     struct attempt_origin alice = origin_of("alice", office);
     struct attempts *attempts = attempts_open();
     unsigned i;
 
-    (void)state;
     for (i = 1; i <= ATTEMPTS_REMEMBERED; i++) {
         assert_true(guess(attempts, &alice, i, 1000));
     }
@@ -105,14 +102,13 @@ static void heard(void *data, const uint8_t pair[16], enum login_gossip_kind kin
     }
 }
 
-static void test_attempts__count_over_all_nodes(void **state)
+static void test_attempts__count_over_all_nodes(void **)
 {
     struct attempt_origin alice = origin_of("alice", office);
     struct attempts *attempts = attempts_open();
     char text[34 * 2] = "";
     unsigned i;
 
-    (void)state;
     hex_format(bytes_of(alice.pair, 16), text);
     text[32] = '-';
     for (i = 0; i <= ATTEMPTS_FREE; i++) {
@@ -130,13 +126,12 @@ static void test_attempts__count_over_all_nodes(void **state)
     attempts_close(attempts);
 }
 
-static void test_attempts__are_forgotten_after_a_pause(void **state)
+static void test_attempts__are_forgotten_after_a_pause(void **)
 {
     struct attempt_origin alice = origin_of("alice", office);
     struct attempts *attempts = attempts_open();
     uint64_t now_ms = 1000;
 
-    (void)state;
     for (unsigned i = 1; i <= ATTEMPTS_FREE; i++) {
         assert_true(guess(attempts, &alice, i, now_ms));
     }
@@ -149,12 +144,11 @@ static void test_attempts__are_forgotten_after_a_pause(void **state)
     attempts_close(attempts);
 }
 
-static void test_attempts__the_load_of_account_and_network_fades(void **state)
+static void test_attempts__the_load_of_account_and_network_fades(void **)
 {
     struct attempt_origin alice = origin_of("alice", office);
     struct attempts *attempts = attempts_open();
 
-    (void)state;
     for (unsigned i = 1; i <= 10; i++) {
         guess(attempts, &alice, i, 1000);
     }
@@ -187,9 +181,8 @@ static bool is_delayed(const struct attempts *attempts, size_t number)
 }
 
 /* The pair that logged in is the oldest of all. It and the oldest other one take every position. */
-static void test_attempts__a_new_pair_replaces_the_oldest_that_never_logged_in(void **state)
+static void test_attempts__a_new_pair_replaces_the_oldest_that_never_logged_in(void **)
 {
-    (void)state;
     for (size_t i = 0; i < RIVALS * RIVALS; i++) {
         size_t known = i / RIVALS, oldest = i % RIVALS;
         const struct attempt_origin logged_in = rival(known);

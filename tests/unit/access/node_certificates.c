@@ -114,12 +114,11 @@ static void assert_refused(struct place *place, const struct test_identity *clie
     }
 }
 
-static void test_certificates__log_in_by_the_rule_for_their_uri(void **state)
+static void test_certificates__log_in_by_the_rule_for_their_uri(void **)
 {
     struct certificate_login login = {.user = ""};
     struct place place;
 
-    (void)state;
     start(&place);
     assert_refused(&place, &place.one, "no certificate issuer");
     put_issuer(&place, "aside", &place.other_ca);
@@ -139,14 +138,13 @@ static void test_certificates__log_in_by_the_rule_for_their_uri(void **state)
     end(&place);
 }
 
-static void test_certificates__what_is_known_ends_with_its_reasons(void **state)
+static void test_certificates__what_is_known_ends_with_its_reasons(void **)
 {
     static const char claims[] = "{\"uri\":\"" URI_1 "\"}";
     struct certificate_login login = {.user = ""};
     struct place place;
     uint64_t now_ms;
 
-    (void)state;
     start(&place);
     now_ms = clock_wall_ms();
     put_issuer(&place, "mesh", &place.ca);
@@ -173,7 +171,7 @@ static void test_certificates__what_is_known_ends_with_its_reasons(void **state)
     end(&place);
 }
 
-static void test_certificates__an_issuer_signs_these_or_tokens(void **state)
+static void test_certificates__an_issuer_signs_these_or_tokens(void **)
 {
     static const struct {
         const char *more; /* Beside certificate_ca. */
@@ -189,7 +187,6 @@ static void test_certificates__an_issuer_signs_these_or_tokens(void **state)
     struct issuer issuer;
     struct test_ca ca;
 
-    (void)state;
     test_ca_make(&ca, CLUSTER);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         json_t *body = json_loads(cases[i].more, 0, NULL), *given;
@@ -219,7 +216,7 @@ static void test_certificates__an_issuer_signs_these_or_tokens(void **state)
     test_ca_release(&ca);
 }
 
-static void test_certificates__a_rule_names_the_uri(void **state)
+static void test_certificates__a_rule_names_the_uri(void **)
 {
     static const struct {
         const char *claims;
@@ -231,7 +228,6 @@ static void test_certificates__a_rule_names_the_uri(void **state)
                  {"{\"uri\":\"spiffe://example.org/web\",\"ref\":\"x\"}", ERROR_INVALID},
                  {"{}", ERROR_INVALID}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         json_t *claims = json_loads(cases[i].claims, 0, NULL);
         struct reason why;
@@ -243,13 +239,12 @@ static void test_certificates__a_rule_names_the_uri(void **state)
     }
 }
 
-static void test_certificates__a_result_does_not_count_before_its_time(void **state)
+static void test_certificates__a_result_does_not_count_before_its_time(void **)
 {
     struct certificate_login login = {.user = ""};
     struct place place;
     uint64_t now_ms;
 
-    (void)state;
     start(&place);
     now_ms = clock_wall_ms();
     put_issuer(&place, "mesh", &place.ca);
@@ -260,13 +255,12 @@ static void test_certificates__a_result_does_not_count_before_its_time(void **st
     end(&place);
 }
 
-static void test_certificates__the_reason_is_that_of_their_own_issuer(void **state)
+static void test_certificates__the_reason_is_that_of_their_own_issuer(void **)
 {
     struct certificate_login alone = {.user = ""}, among_others = {.user = ""};
     struct place place;
     uint64_t expired_ms;
 
-    (void)state;
     start(&place);
     expired_ms = clock_wall_ms() + 20ull * 365 * 24 * 3600 * 1000;
     put_issuer(&place, "mesh", &place.ca);
@@ -278,13 +272,12 @@ static void test_certificates__the_reason_is_that_of_their_own_issuer(void **sta
     end(&place);
 }
 
-static void test_certificates__the_authorities_of_all_issuers_are_listed(void **state)
+static void test_certificates__the_authorities_of_all_issuers_are_listed(void **)
 {
     struct buffer authorities;
     struct catalog_txn txn;
     struct place place;
 
-    (void)state;
     start(&place);
     put_issuer(&place, "aside", &place.other_ca);
     put_issuer(&place, "mesh", &place.ca);

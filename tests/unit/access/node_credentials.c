@@ -13,12 +13,11 @@ static enum error read_header(const char *header, struct credentials *out)
     return credentials_read(bytes_of_string(header), out);
 }
 
-static void test_credentials__are_read_with_any_padding(void **state)
+static void test_credentials__are_read_with_any_padding(void **)
 {
     static const char *const headers[] = {"Basic YW5uOnB3", "basic  YW5uOnB3", "BASIC YW5uOnB3=="};
     struct credentials given;
 
-    (void)state;
     for (size_t i = 0; i < sizeof headers / sizeof headers[0]; i++) {
         assert_int_equal(read_header(headers[i], &given), OK);
         assert_true(bytes_equal_string(given.user, "ann"));
@@ -27,35 +26,32 @@ static void test_credentials__are_read_with_any_padding(void **state)
     }
 }
 
-static void test_credentials__empty_ones_are_none(void **state)
+static void test_credentials__empty_ones_are_none(void **)
 {
     struct credentials given;
 
-    (void)state;
     assert_int_equal(read_header("", &given), ERROR_NOT_FOUND);
     assert_int_equal(read_header("Basic Og==", &given), ERROR_NOT_FOUND);
 }
 
-static void test_credentials__malformed_ones_are_refused(void **state)
+static void test_credentials__malformed_ones_are_refused(void **)
 {
     static const char *const headers[] = {
         "Basic",           "Basic ",           "Bearer YW5uOnB3", "Basic YW5u", "Basic YW5uOnB3A",
         "Basic YW5uOnB3 ", "Basic YW5uOnB3\n", "Basic YW5uOi8_",  "Basic OnB3", "Basic YW5uOg=="};
     struct credentials given;
 
-    (void)state;
     for (size_t i = 0; i < sizeof headers / sizeof headers[0]; i++) {
         assert_int_equal(read_header(headers[i], &given), ERROR_UNAUTHORIZED);
     }
 }
 
-static void test_credentials__have_a_greatest_size(void **state)
+static void test_credentials__have_a_greatest_size(void **)
 {
     static uint8_t text[CREDENTIALS_MAX + 1];
     struct credentials given;
     struct buffer header;
 
-    (void)state;
     memset(text, 'p', sizeof text);
     memcpy(text, "ann:", 4);
     buffer_init(&header, sizeof text * 2);
@@ -70,7 +66,7 @@ static void test_credentials__have_a_greatest_size(void **state)
     buffer_release(&header);
 }
 
-static void test_credentials__given_apart_have_the_same_limits(void **state)
+static void test_credentials__given_apart_have_the_same_limits(void **)
 {
     static uint8_t text[CREDENTIALS_TOKEN_MAX];
     static const struct {
@@ -90,7 +86,6 @@ static void test_credentials__given_apart_have_the_same_limits(void **state)
         {"a longer token", "eyJ", 1, CREDENTIALS_TOKEN_MAX - 1, ERROR_UNAUTHORIZED},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct bytes user = bytes_of(text, rows[i].user_size);
         struct bytes password = bytes_of(text, rows[i].password_size);

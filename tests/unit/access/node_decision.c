@@ -194,14 +194,13 @@ static bool expect(unsigned user, unsigned action, const char *place)
                                   : (all.allowed & ~all.denied & action) != 0;
 }
 
-static void test_decision__explanation_and_rules_agree(void **state)
+static void test_decision__explanation_and_rules_agree(void **)
 {
     struct worker worker = {.access = access_cache_open(OPEN_NOBODY)};
     unsigned n_allowed = 0;
     struct catalog_fixture fixture;
     struct catalog_txn txn;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_3);
     put_subjects(&fixture);
@@ -300,14 +299,13 @@ static uint64_t processor_us(void)
     return (uint64_t)time.tv_sec * 1000000 + (uint64_t)time.tv_nsec / 1000;
 }
 
-static void test_decision__is_quick_with_very_many(void **state)
+static void test_decision__is_quick_with_very_many(void **)
 {
     struct worker worker = {.access = access_cache_open(OPEN_NOBODY)};
     struct catalog_fixture fixture;
     uint64_t begun_us, spent_us;
     unsigned n_allowed = 0;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_3);
     put_many(&fixture);

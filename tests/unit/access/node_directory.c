@@ -20,7 +20,7 @@ static const char *normal(struct buffer *out, const char *name)
     return dn_normalize(bytes_of_string(name), out) ? buffer_string(out) : "";
 }
 
-static void test_dn_normalize__spellings_of_one_name(void **state)
+static void test_dn_normalize__spellings_of_one_name(void **)
 {
     static const char *const same[][2] = {
         {"CN=Able\\, Alice,OU=People", "cn=able\\2c alice,ou=people"},
@@ -35,7 +35,6 @@ static void test_dn_normalize__spellings_of_one_name(void **state)
     struct buffer text;
     size_t i;
 
-    (void)state;
     buffer_init(&text, 4096);
     for (i = 0; i < sizeof same / sizeof same[0]; i++) {
         assert_string_equal(normal(&text, same[i][0]), same[i][1]);
@@ -47,9 +46,8 @@ static void test_dn_normalize__spellings_of_one_name(void **state)
     buffer_release(&text);
 }
 
-static void test_dn_is_within__whole_parts(void **state)
+static void test_dn_is_within__whole_parts(void **)
 {
-    (void)state;
     assert_true(dn_is_within("CN=a, OU=Groups,dc=x", "ou=groups,DC=X"));
     assert_true(dn_is_within("dc=x", "dc=x"));
     assert_false(dn_is_within("cn=a,xou=groups,dc=x", "ou=groups,dc=x"));
@@ -57,7 +55,7 @@ static void test_dn_is_within__whole_parts(void **state)
     assert_false(dn_is_within("cn=a", ""));
 }
 
-static void test_person_filter__names_stand_for_themselves(void **state)
+static void test_person_filter__names_stand_for_themselves(void **)
 {
     static const struct {
         enum directory_kind kind;
@@ -82,7 +80,6 @@ static void test_person_filter__names_stand_for_themselves(void **state)
         .user_filter = "(o=x)", .domain = "corp.example", .short_domain = "CORP"};
     struct buffer filter;
 
-    (void)state;
     buffer_init(&filter, 4096);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         unsigned way;
@@ -99,7 +96,7 @@ static void test_person_filter__names_stand_for_themselves(void **state)
     buffer_release(&filter);
 }
 
-static void test_filter_tidy__takes_one_filter(void **state)
+static void test_filter_tidy__takes_one_filter(void **)
 {
     static const char *const wrong[] = {"",        "(a=b)(c=d)",    "(a=b))(c=d", "(&(a=b)",
                                         "(&)",     "(!(a=b)(c=d))", "(a)",        "(=b)",
@@ -107,7 +104,6 @@ static void test_filter_tidy__takes_one_filter(void **state)
                                         "(a=b(c)", "(a=\\2x)",      "(a=\\x2)"};
     char text[128] = " (& (cn=A B*)\n  (!(flags:1.2.840:=2))\n (n>=\\28) (|(n<=1)(n~=2)))\n";
 
-    (void)state;
     assert_int_equal(filter_tidy(text, NULL), OK);
     assert_string_equal(text, "(&(cn=A B*)(!(flags:1.2.840:=2))(n>=\\28)(|(n<=1)(n~=2)))");
     for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
@@ -117,12 +113,11 @@ static void test_filter_tidy__takes_one_filter(void **state)
 }
 
 /* Among all texts of five pieces, none that is taken can close the filter around it. */
-static void test_filter_tidy__stays_within_its_parentheses(void **state)
+static void test_filter_tidy__stays_within_its_parentheses(void **)
 {
     static const char *const pieces[] = {"", " ", "(", ")", "(&", "(!", "(a=b)", "\\"};
     unsigned n_taken = 0;
 
-    (void)state;
     for (unsigned n = 0; n < 1u << 15; n++) {
         char text[32];
         int depth = 0;
@@ -156,11 +151,10 @@ static enum error read_settings(const char *text, struct directory_settings *out
 
 #define EIGHT_SERVERS "ldap://a ldap://b ldap://c ldap://d ldap://e ldap://f ldap://g ldap://h "
 
-static void test_directory_settings__servers(void **state)
+static void test_directory_settings__servers(void **)
 {
     struct directory_settings settings;
 
-    (void)state;
     assert_int_equal(read_settings("{\"url\": \"ldaps://dc1.example, ldap://[::1]:1389/\", "
                                    "\"recheck\": \"1m\", \"offline\": \"0\"}",
                                    &settings),
@@ -181,7 +175,7 @@ static void test_directory_settings__servers(void **state)
     assert_int_equal(settings.n_servers, DIRECTORY_SERVERS_MAX);
 }
 
-static void test_directory_settings__refused(void **state)
+static void test_directory_settings__refused(void **)
 {
     static const char *const texts[] = {
         "{}",
@@ -205,28 +199,25 @@ static void test_directory_settings__refused(void **state)
     };
     struct directory_settings settings;
 
-    (void)state;
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         assert_int_equal(read_settings(texts[i], &settings), ERROR_INVALID);
     }
 }
 
-static void test_directory_settings__are_stored_without_weeks(void **state)
+static void test_directory_settings__are_stored_without_weeks(void **)
 {
     json_t *object = json_pack("{ssss}", "recheck", "90s", "offline", "1w");
 
-    (void)state;
     directory_settings_normalize(object);
     assert_string_equal(json_string_value(json_object_get(object, "recheck")), "90s");
     assert_string_equal(json_string_value(json_object_get(object, "offline")), "7d");
     json_decref(object);
 }
 
-static void test_ldap_library__is_not_loaded_by_the_static_program(void **state)
+static void test_ldap_library__is_not_loaded_by_the_static_program(void **)
 {
     struct reason why = {""};
 
-    (void)state;
     ldap_library_refuse();
     assert_null(ldap_library(&why));
     assert_string_not_equal(why.text, "");

@@ -62,15 +62,13 @@ void control_propose(struct worker *worker, struct control_propose *request, con
     }
 }
 
-void control_status(struct control *control, struct consensus_status *out)
+void control_status(struct control *, struct consensus_status *out)
 {
-    (void)control;
     *out = (struct consensus_status){.role = ROLE_LEADER};
 }
 
-void control_read(struct worker *worker, struct control_read *request, control_read_cb cb)
+void control_read(struct worker *, struct control_read *request, control_read_cb cb)
 {
-    (void)worker;
     cb(request, OK);
 }
 
@@ -115,9 +113,8 @@ bool peers_is_down(const struct peers *peers, uint64_t member)
     return member != peers->self;
 }
 
-bool peers_is_closing(const struct peers *peers)
+bool peers_is_closing(const struct peers *)
 {
-    (void)peers;
     return false;
 }
 
@@ -139,9 +136,8 @@ void peer_request_body(struct peer_request *request, struct bytes body)
     (void)request, (void)body;
 }
 
-void peer_cancel(struct peer_request *request)
+void peer_cancel(struct peer_request *)
 {
-    (void)request;
 }
 
 unsigned peer_status(const struct peer_request *request)

@@ -34,10 +34,8 @@ struct fixture {
     bool is_final;
 };
 
-static void watch_nothing(void *data, const struct directory_lookup *lookup)
+static void watch_nothing(void *, const struct directory_lookup *)
 {
-    (void)data;
-    (void)lookup;
 }
 
 int clock_gettime(clockid_t id, struct timespec *out)
@@ -203,7 +201,7 @@ static void test_link__refuses_a_malformed_filter(void **state)
 }
 
 /* The request is too large for the socket's buffer, so that sending it fails. */
-static void test_link__to_a_server_that_has_stopped_fails_at_once(void **state)
+static void test_link__to_a_server_that_has_stopped_fails_at_once(void **)
 {
     const size_t size = (size_t)8 * 1024 * 1024;
     struct scripted_ldap *server = scripted_ldap_open();
@@ -211,7 +209,6 @@ static void test_link__to_a_server_that_has_stopped_fails_at_once(void **state)
     struct bind_answer answer;
     struct ldap_link *link;
 
-    (void)state;
     assert_int_equal(open_link(server, LDAP_PLAIN, "", &link), OK);
     scripted_ldap_close(server);
     assert_int_equal(ldap_link_bind(link, READER_DN, bytes_of(password, size), &answer, NULL),

@@ -30,18 +30,17 @@ static struct discovered judge(const struct claim *claim)
     return peer;
 }
 
-static void test_proof__gives_the_token(void **state)
+static void test_proof__gives_the_token(void **)
 {
     const struct discovered peer =
         judge(&(struct claim){SECRET, NONCE, "node-1", ID, ID ID, PROOF});
 
-    (void)state;
     assert_true(peer.is_proven);
     assert_string_equal(peer.name, "node-1");
     assert_string_equal(peer.token, "caisson-join-1." ID "." ID ID "." INVITATION);
 }
 
-static void test_proof__covers_every_part(void **state)
+static void test_proof__covers_every_part(void **)
 {
     static const struct claim claims[] = {
         {OTHER_ID, NONCE, "node-1", ID, ID ID, PROOF},
@@ -56,7 +55,6 @@ static void test_proof__covers_every_part(void **state)
         {SECRET, NONCE, "node-1", ID, ID ID, PROOF "00"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof claims / sizeof claims[0]; i++) {
         const struct discovered peer = judge(&claims[i]);
 
@@ -66,7 +64,7 @@ static void test_proof__covers_every_part(void **state)
     }
 }
 
-static void test_answer__only_a_clear_one_means_empty(void **state)
+static void test_answer__only_a_clear_one_means_empty(void **)
 {
     static const char *const unclear[] = {
         "",
@@ -81,7 +79,6 @@ static void test_answer__only_a_clear_one_means_empty(void **state)
     };
     struct discovered peer;
 
-    (void)state;
     for (size_t i = 0; i < sizeof unclear / sizeof unclear[0]; i++) {
         discovery_judge(bytes_of_string(unclear[i]), NONCE, SECRET, &peer);
         assert_int_equal(peer.state, PEER_SILENT);
@@ -91,12 +88,11 @@ static void test_answer__only_a_clear_one_means_empty(void **state)
     assert_int_equal(peer.state, PEER_EMPTY);
 }
 
-static void test_secret__is_one_long_word(void **state)
+static void test_secret__is_one_long_word(void **)
 {
     char text[SHARED_SECRET_MAX + 1];
     struct reason why;
 
-    (void)state;
     memset(text, 'x', sizeof text);
     assert_int_equal(shared_secret_check(bytes_of(text, 31), &why), ERROR_INVALID);
     assert_int_equal(shared_secret_check(bytes_of(text, 32), &why), OK);

@@ -24,13 +24,12 @@ static void add(struct failed_attempts *failed_attempts, uint8_t password, bool 
     failed_attempts_add(failed_attempts, &guess, 0, is_wrong, now_ms);
 }
 
-static void test_failed_attempts__no_more_than_a_few_reach_the_directory(void **state)
+static void test_failed_attempts__no_more_than_a_few_reach_the_directory(void **)
 {
     struct failed_attempts *failed_attempts = failed_attempts_open();
     struct guess other = guess_of(2, 9), fourth = guess_of(1, 4);
     uint64_t retry_ms;
 
-    (void)state;
     for (uint8_t i = 1; i <= FAILED_ATTEMPTS_MAX; i++) {
         assert_int_equal(judge(failed_attempts, i, 1000), GUESS_NEW);
         add(failed_attempts, i, false, 1000);
@@ -48,12 +47,11 @@ static void test_failed_attempts__no_more_than_a_few_reach_the_directory(void **
     failed_attempts_close(failed_attempts);
 }
 
-static void test_failed_attempts__the_answer_about_one_decides_about_others(void **state)
+static void test_failed_attempts__the_answer_about_one_decides_about_others(void **)
 {
     struct failed_attempts *failed_attempts = failed_attempts_open();
     struct guess first = guess_of(1, 1);
 
-    (void)state;
     add(failed_attempts, 1, false, 1000);
     assert_int_equal(judge(failed_attempts, 1, 1000), GUESS_WAIT); /* It may be right. */
     assert_int_equal(judge(failed_attempts, 2, 1000), GUESS_NEW);
@@ -71,12 +69,11 @@ static void test_failed_attempts__the_answer_about_one_decides_about_others(void
     failed_attempts_close(failed_attempts);
 }
 
-static void test_failed_attempts__news_of_one_vote_leaves_the_others(void **state)
+static void test_failed_attempts__news_of_one_vote_leaves_the_others(void **)
 {
     struct failed_attempts *failed_attempts = failed_attempts_open();
     struct guess wrong = guess_of(1, 1), right = guess_of(1, 7);
 
-    (void)state;
     failed_attempts_add(failed_attempts, &wrong, 11, false, 1000);
     failed_attempts_remove(failed_attempts, &wrong, 12); /* Another node gave up the same one. */
     assert_int_equal(judge(failed_attempts, 1, 1000), GUESS_WAIT);
@@ -89,12 +86,11 @@ static void test_failed_attempts__news_of_one_vote_leaves_the_others(void **stat
     failed_attempts_close(failed_attempts);
 }
 
-static void test_failed_attempts__news_of_a_refusal_after_the_login_counts_nothing(void **state)
+static void test_failed_attempts__news_of_a_refusal_after_the_login_counts_nothing(void **)
 {
     struct failed_attempts *failed_attempts = failed_attempts_open();
     struct guess wrong = guess_of(1, 1), right = guess_of(1, 9);
 
-    (void)state;
     failed_attempts_add(failed_attempts, &wrong, 71, false, 1000);
     failed_attempts_worked(failed_attempts, &right, 71);
     for (uint8_t i = 2; i <= FAILED_ATTEMPTS_MAX + 1; i++) {
@@ -105,11 +101,10 @@ static void test_failed_attempts__news_of_a_refusal_after_the_login_counts_nothi
     failed_attempts_close(failed_attempts);
 }
 
-static void test_failed_attempts__one_without_an_answer_may_have_arrived_late(void **state)
+static void test_failed_attempts__one_without_an_answer_may_have_arrived_late(void **)
 {
     struct failed_attempts *failed_attempts = failed_attempts_open();
 
-    (void)state;
     for (uint8_t i = 1; i <= FAILED_ATTEMPTS_MAX; i++) {
         add(failed_attempts, i, false, 1000);
     }
@@ -119,12 +114,11 @@ static void test_failed_attempts__one_without_an_answer_may_have_arrived_late(vo
     failed_attempts_close(failed_attempts);
 }
 
-static void test_failed_attempts__slow_ones_count_together(void **state)
+static void test_failed_attempts__slow_ones_count_together(void **)
 {
     struct failed_attempts *failed_attempts = failed_attempts_open();
     uint64_t now_ms = 1000;
 
-    (void)state;
     for (uint8_t i = 1; i <= FAILED_ATTEMPTS_MAX; i++) {
         now_ms += FAILED_ATTEMPTS_MS - 1;
         assert_int_equal(judge(failed_attempts, i, now_ms), GUESS_NEW);
@@ -138,12 +132,11 @@ static void test_failed_attempts__slow_ones_count_together(void **state)
     failed_attempts_close(failed_attempts);
 }
 
-static void test_failed_attempts__strangers_do_not_lock_anybody_out(void **state)
+static void test_failed_attempts__strangers_do_not_lock_anybody_out(void **)
 {
     struct failed_attempts *failed_attempts = failed_attempts_open();
     struct guess right = guess_of(1, 7);
 
-    (void)state;
     failed_attempts_worked(failed_attempts, &right, 0);
     failed_attempts_worked(failed_attempts, &right, 0);
     for (uint8_t i = 1; i <= FAILED_ATTEMPTS_MAX; i++) {
@@ -159,12 +152,11 @@ static void test_failed_attempts__strangers_do_not_lock_anybody_out(void **state
     failed_attempts_close(failed_attempts);
 }
 
-static void test_failed_attempts__an_older_password_is_not_one_more(void **state)
+static void test_failed_attempts__an_older_password_is_not_one_more(void **)
 {
     struct failed_attempts *failed_attempts = failed_attempts_open();
     struct guess older = guess_of(1, 6), right = guess_of(1, 7);
 
-    (void)state;
     failed_attempts_worked(failed_attempts, &older, 0);
     failed_attempts_worked(failed_attempts, &right, 0);
     for (uint8_t i = 1; i <= FAILED_ATTEMPTS_MAX; i++) {
@@ -175,12 +167,11 @@ static void test_failed_attempts__an_older_password_is_not_one_more(void **state
     failed_attempts_close(failed_attempts);
 }
 
-static void test_failed_attempts__people_are_remembered_while_there_is_room(void **state)
+static void test_failed_attempts__people_are_remembered_while_there_is_room(void **)
 {
     struct failed_attempts *failed_attempts = failed_attempts_open();
     uint64_t retry_ms;
 
-    (void)state;
     for (uint8_t i = 0; i < 8; i++) { /* Their records would have the same place. */
         failed_attempts_worked(failed_attempts,
                                &(struct guess){.person = {1, 1, i}, .password = {7}}, 0);
@@ -246,13 +237,12 @@ static bool step(struct failed_attempts **members, unsigned n, struct model_vote
 
 /* Votes overlap, each reaches any members, and no answer of the directory is reported. Password 1
  * worked before, and is wrong now like all others. */
-static void test_failed_attempts__the_limit_holds_however_members_lose_each_other(void **state)
+static void test_failed_attempts__the_limit_holds_however_members_lose_each_other(void **)
 {
     struct failed_attempts *members[MEMBERS];
     const struct guess old = guess_of(1, 1);
     unsigned most = 0, most_new = 0;
 
-    (void)state;
     for (unsigned i = 0; i < MEMBERS; i++) {
         members[i] = failed_attempts_open();
         failed_attempts_worked(members[i], &old, 0);
@@ -284,11 +274,10 @@ static void test_failed_attempts__the_limit_holds_however_members_lose_each_othe
     }
 }
 
-static void test_failed_attempts__the_last_two_right_passwords_pass(void **state)
+static void test_failed_attempts__the_last_two_right_passwords_pass(void **)
 {
     struct failed_attempts *failed_attempts = failed_attempts_open();
 
-    (void)state;
     for (uint8_t password = 6; password <= 8; password++) {
         struct guess right = guess_of(1, password);
 
@@ -305,12 +294,11 @@ static void test_failed_attempts__the_last_two_right_passwords_pass(void **state
     failed_attempts_close(failed_attempts);
 }
 
-static void test_failed_attempts__a_login_ends_several_votes_for_good(void **state)
+static void test_failed_attempts__a_login_ends_several_votes_for_good(void **)
 {
     struct failed_attempts *failed_attempts = failed_attempts_open();
     struct guess wrong[] = {guess_of(1, 1), guess_of(1, 2)}, right = guess_of(1, 9);
 
-    (void)state;
     for (size_t i = 0; i < 2; i++) {
         failed_attempts_add(failed_attempts, &wrong[i], 71 + i, false, 1000);
     }
@@ -340,7 +328,7 @@ static struct guess_tally tally_of(const char *states, uint64_t left_ms)
     return tally;
 }
 
-static void test_guess_tally__decides_by_the_share_of_the_members_that_are_there(void **state)
+static void test_guess_tally__decides_by_the_share_of_the_members_that_are_there(void **)
 {
     static const struct {
         const char *states;
@@ -354,7 +342,6 @@ static void test_guess_tally__decides_by_the_share_of_the_members_that_are_there
         {"rr", 2, true, true, GUESS_NEW},        {"r", 1, true, true, GUESS_TOO_MANY},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct guess_tally tally = tally_of(rows[i].states, 4500);
         uint64_t retry_ms;
@@ -368,12 +355,11 @@ static void test_guess_tally__decides_by_the_share_of_the_members_that_are_there
     }
 }
 
-static void test_guess_tally__merges_to_the_later_state_of_each_vote(void **state)
+static void test_guess_tally__merges_to_the_later_state_of_each_vote(void **)
 {
     const struct guess_tally other = tally_of("oru", 1000), expected = tally_of("uru", 9000);
     struct guess_tally tally = tally_of("uo", 9000), empty = {};
 
-    (void)state;
     guess_tally_merge(&tally, &other);
     assert_memory_equal(&tally, &expected, sizeof tally);
     assert_int_equal(guess_tally_refused(&tally, 0), 0);

@@ -29,7 +29,7 @@ static bool list_is(const struct grant_list *list, const char *grants)
 
 /* --- JSON ------------------------------------------------------------------------------------- */
 
-static void test_grants__each_name_stands_for_its_actions(void **state)
+static void test_grants__each_name_stands_for_its_actions(void **)
 {
     static const struct {
         const char *name;
@@ -53,7 +53,6 @@ static void test_grants__each_name_stands_for_its_actions(void **state)
                 {"*", 0},
                 {"", 0}};
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         if (action_of_name(text_of(rows[i].name)) != rows[i].actions) {
             fail_msg("'%s'", rows[i].name);
@@ -61,7 +60,7 @@ static void test_grants__each_name_stands_for_its_actions(void **state)
     }
 }
 
-static void test_grants__come_back_as_they_were_given(void **state)
+static void test_grants__come_back_as_they_were_given(void **)
 {
     json_t *body = access_json("{'grant':[{'repositories':'a/*','actions':['pull','push']},"
                                "{'repositories':'b','actions':['lease']}],"
@@ -71,7 +70,6 @@ static void test_grants__come_back_as_they_were_given(void **state)
     struct buffer packed;
     struct reason why;
 
-    (void)state;
     assert_int_equal(grants_read(body, "grant", 0, &list, &why), OK);
     assert_int_equal(grants_read(body, "absent", 0, &list, &why), OK);
     assert_int_equal(grants_read(body, "deny", GRANT_DENIES, &list, &why), OK);
@@ -87,7 +85,7 @@ static void test_grants__come_back_as_they_were_given(void **state)
     json_decref(body);
 }
 
-static void test_grants__one_malformed_entry_refuses_the_list(void **state)
+static void test_grants__one_malformed_entry_refuses_the_list(void **)
 {
     static const char good[] = "{'repositories':'a','actions':['pull']}";
     static const char *const entries[] = {
@@ -102,7 +100,6 @@ static void test_grants__one_malformed_entry_refuses_the_list(void **state)
         "'pull:a'",
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(entries); i++) {
         json_t *body = access_json("{'first':[%s,%s],'last':[%s,%s],'alone':%s}", entries[i], good,
                                    good, entries[i], entries[i]);
@@ -118,14 +115,13 @@ static void test_grants__one_malformed_entry_refuses_the_list(void **state)
     }
 }
 
-static void test_grants__a_list_has_a_limit(void **state)
+static void test_grants__a_list_has_a_limit(void **)
 {
     json_t *body = access_json("{'most':[],'one':[{'repositories':'new','actions':['pull']}]}");
     json_t *most = json_object_get(body, "most");
     struct grant_list list = {.n = 0}, one = {.n = 0};
     struct reason why;
 
-    (void)state;
     for (int i = 0; i < BINDINGS_MAX; i++) {
         json_array_append_new(most, access_json("{'repositories':'r%d','actions':['pull']}", i));
     }
@@ -167,7 +163,7 @@ static void check_changes(const struct change *rows, size_t n,
     }
 }
 
-static void test_grants__adding_joins_entries_and_lifts_the_same_deny_rule(void **state)
+static void test_grants__adding_joins_entries_and_lifts_the_same_deny_rule(void **)
 {
     static const struct change rows[] = {
         {"", "pull:a add:b", "pull:a add:b"},
@@ -182,11 +178,10 @@ static void test_grants__adding_joins_entries_and_lifts_the_same_deny_rule(void 
         {"!push:a", "add:a", "!retag,delete,attach,promote:a add:a"},
     };
 
-    (void)state;
     check_changes(rows, COUNT(rows), grants_add);
 }
 
-static void test_grants__revoking_leaves_nothing_of_the_named_actions(void **state)
+static void test_grants__revoking_leaves_nothing_of_the_named_actions(void **)
 {
     static const struct change rows[] = {
         {"pull:a pull:b pull:c", "pull:b", "pull:a pull:c"},
@@ -204,11 +199,10 @@ static void test_grants__revoking_leaves_nothing_of_the_named_actions(void **sta
         {"pull:a", "pull:a pull:b", NULL},
     };
 
-    (void)state;
     check_changes(rows, COUNT(rows), grants_take);
 }
 
-static void test_grants__a_deny_rule_goes_if_it_is_named_or_there_is_no_such_grant(void **state)
+static void test_grants__a_deny_rule_goes_if_it_is_named_or_there_is_no_such_grant(void **)
 {
     static const struct change rows[] = {
         {"pull:a !pull:a", "pull:a", "!pull:a"},
@@ -222,7 +216,6 @@ static void test_grants__a_deny_rule_goes_if_it_is_named_or_there_is_no_such_gra
         {"pull:a", "!pull:a", NULL},
     };
 
-    (void)state;
     check_changes(rows, COUNT(rows), grants_take);
 }
 

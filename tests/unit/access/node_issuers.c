@@ -158,7 +158,7 @@ static json_t *read_set(json_t *keys_taken)
     return set;
 }
 
-static void test_jwk__each_kind_verifies_its_own_and_nothing_else(void **state)
+static void test_jwk__each_kind_verifies_its_own_and_nothing_else(void **)
 {
     EVP_PKEY *keys[] = {EVP_RSA_gen(2048), EVP_EC_gen("P-256"),
                         EVP_PKEY_Q_keygen(NULL, NULL, "ED25519"), EVP_EC_gen("P-384"),
@@ -171,7 +171,6 @@ static void test_jwk__each_kind_verifies_its_own_and_nothing_else(void **state)
     static const char *const names[] = {"rsa", "ec", "ed", "ec384", "ec521"};
     json_t *list = json_array(), *set;
 
-    (void)state;
     for (size_t i = 0; i < 5; i++) {
         json_array_append_new(list, jwk_of(keys[i], names[i]));
     }
@@ -206,13 +205,12 @@ static void test_jwk__each_kind_verifies_its_own_and_nothing_else(void **state)
     }
 }
 
-static void test_jwk__what_is_weak_or_for_something_else_is_left_out(void **state)
+static void test_jwk__what_is_weak_or_for_something_else_is_left_out(void **)
 {
     EVP_PKEY *small = EVP_RSA_gen(1024), *good = EVP_RSA_gen(2048);
     json_t *list = json_array(), *jwk = jwk_of(good, "encrypts"), *set;
     struct buffer token;
 
-    (void)state;
     json_object_set_new(jwk, "use", json_string("enc"));
     json_array_append_new(list, jwk);
     json_array_append_new(list, jwk_of(small, "small"));
@@ -240,13 +238,12 @@ static void test_jwk__what_is_weak_or_for_something_else_is_left_out(void **stat
     EVP_PKEY_free(good);
 }
 
-static void test_jwk__a_token_without_an_id_needs_a_set_of_one_key(void **state)
+static void test_jwk__a_token_without_an_id_needs_a_set_of_one_key(void **)
 {
     EVP_PKEY *key = EVP_EC_gen("P-256");
     json_t *one = read_set(json_pack("[o]", jwk_of(key, "a")));
     json_t *two = read_set(json_pack("[o, o]", jwk_of(key, ""), jwk_of(key, "b")));
 
-    (void)state;
     assert_non_null(jwk_set_find(one, BYTES_NONE));
     assert_null(jwk_set_find(two, BYTES_NONE));
     assert_non_null(jwk_set_find(two, BYTES_LITERAL("b")));
@@ -255,7 +252,7 @@ static void test_jwk__a_token_without_an_id_needs_a_set_of_one_key(void **state)
     EVP_PKEY_free(key);
 }
 
-static void test_jwk__the_cache_gives_each_label_its_own_key(void **state)
+static void test_jwk__the_cache_gives_each_label_its_own_key(void **)
 {
     static const char *const labels[] = {"ci 1 abc", "ci 1 x", "ci 2 abc"};
     EVP_PKEY *key = EVP_EC_gen("P-256");
@@ -263,7 +260,6 @@ static void test_jwk__the_cache_gives_each_label_its_own_key(void **state)
     struct jwk_cache *cache = jwk_cache_open();
     struct jwk_ready *kept[3];
 
-    (void)state;
     for (size_t i = 0; i < 3; i++) {
         kept[i] = jwk_open(jwk);
         jwk_cache_keep(cache, bytes_of_string(labels[i]), kept[i]);
@@ -300,7 +296,7 @@ static enum error check(const char *claims, bool is_login, const char *nonce)
 
 #define TIMES "\"iat\":1799999990,\"exp\":1800000300"
 
-static void test_jwt__is_for_us_now(void **state)
+static void test_jwt__is_for_us_now(void **)
 {
     static const char *const bad[] = {
         "{" TIMES "}",
@@ -317,7 +313,6 @@ static void test_jwt__is_for_us_now(void **state)
         "{\"aud\":\"us\",\"iat\":-1,\"exp\":1800000300}",
     };
 
-    (void)state;
     assert_int_equal(check("{\"aud\":\"us\"," TIMES "}", false, NULL), OK);
     assert_int_equal(check("{\"aud\":[\"us\"]," TIMES "}", false, NULL), OK);
     assert_int_equal(check("{\"aud\":\"us\",\"iat\":1800000060,\"exp\":1799999941}", false, NULL),
@@ -350,7 +345,7 @@ static enum error read_token(struct bytes text)
 
 #define HEADER "eyJhbGciOiJ4In0" /* {"alg":"x"} */
 
-static void test_jwt__has_two_objects_and_a_signature(void **state)
+static void test_jwt__has_two_objects_and_a_signature(void **)
 {
     static const struct {
         const char *name, *text;
@@ -367,7 +362,6 @@ static void test_jwt__has_two_objects_and_a_signature(void **state)
         {"four parts", HEADER ".e30.c2ln.c2ln", false, ERROR_INVALID},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct bytes text = bytes_of_string(rows[i].text);
 
@@ -377,11 +371,10 @@ static void test_jwt__has_two_objects_and_a_signature(void **state)
     }
 }
 
-static void test_jwt__has_a_greatest_size(void **state)
+static void test_jwt__has_a_greatest_size(void **)
 {
     struct buffer token;
 
-    (void)state;
     buffer_init(&token, 2 * JWT_MAX);
     buffer_append_string(&token, HEADER ".e30g"); /* The claims are {} and then only spaces. */
     while (token.size < JWT_MAX - strlen(".c2l")) {
@@ -407,9 +400,8 @@ static enum error write_rule(const char *preset, const char *claims)
     return error;
 }
 
-static void test_rules__strangers_never_fit(void **state)
+static void test_rules__strangers_never_fit(void **)
 {
-    (void)state;
     assert_int_equal(write_rule("github", "{\"repository_owner_id\":\"12\",\"ref\":\"refs/*\"}"),
                      OK);
     assert_int_equal(write_rule("github", "{\"repository\":\"org/app\"}"), ERROR_INVALID);
@@ -422,11 +414,10 @@ static void test_rules__strangers_never_fit(void **state)
     assert_int_equal(write_rule("none", "{}"), ERROR_INVALID);
 }
 
-static void test_rules__a_value_must_be_short_enough_to_match(void **state)
+static void test_rules__a_value_must_be_short_enough_to_match(void **)
 {
     char claims[CLAIM_TEXT_MAX + 16];
 
-    (void)state;
     snprintf(claims, sizeof claims, "{\"id\":\"%0*d\"}", CLAIM_TEXT_MAX - 1, 7);
     assert_int_equal(write_rule("none", claims), OK);
     snprintf(claims, sizeof claims, "{\"id\":\"%0*d\"}", CLAIM_TEXT_MAX, 7);
@@ -444,11 +435,10 @@ static bool fits(const char *rule, const char *claims)
     return does;
 }
 
-static void test_rules__a_missing_or_too_long_claim_matches_no_pattern(void **state)
+static void test_rules__a_missing_or_too_long_claim_matches_no_pattern(void **)
 {
     char claims[CLAIM_TEXT_MAX + 16];
 
-    (void)state;
     snprintf(claims, sizeof claims, "{\"ref\":\"%0*d\"}", CLAIM_TEXT_MAX - 1, 7);
     assert_true(fits("{\"ref\":\"**\"}", claims));
     snprintf(claims, sizeof claims, "{\"ref\":\"%0*d\"}", CLAIM_TEXT_MAX, 7);
@@ -456,9 +446,8 @@ static void test_rules__a_missing_or_too_long_claim_matches_no_pattern(void **st
     assert_false(fits("{\"ref\":\"**\"}", "{}"));
 }
 
-static void test_rules__claims_compare_whole(void **state)
+static void test_rules__claims_compare_whole(void **)
 {
-    (void)state;
     assert_true(fits("{\"id\":\"12\"}", "{\"id\":\"12\",\"x\":1}"));
     assert_true(fits("{\"id\":\"12\"}", "{\"id\":12}"));
     assert_false(fits("{\"id\":\"12\"}", "{\"id\":\"123\"}"));
@@ -474,7 +463,7 @@ static void test_rules__claims_compare_whole(void **state)
 
 /* --- settings --------------------------------------------------------------------------------- */
 
-static void test_issuer__needs_a_url_and_a_name_for_us(void **state)
+static void test_issuer__needs_a_url_and_a_name_for_us(void **)
 {
     static const struct {
         const char *name, *body;
@@ -493,7 +482,6 @@ static void test_issuer__needs_a_url_and_a_name_for_us(void **state)
          ERROR_INVALID},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         json_t *body = json_loads(cases[i].body, 0, NULL);
         struct buffer settings;
@@ -509,14 +497,13 @@ static void test_issuer__needs_a_url_and_a_name_for_us(void **state)
     }
 }
 
-static void test_issuer__strangers_are_known_by_the_url(void **state)
+static void test_issuer__strangers_are_known_by_the_url(void **)
 {
     json_t *body = json_pack("{s:s, s:s}", "audience", "us", "url",
                              "https://token.actions.githubusercontent.com");
     struct buffer settings;
     struct reason why;
 
-    (void)state;
     buffer_init(&settings, 1000);
     assert_int_equal(issuer_settings(body, BYTES_LITERAL("ci"), &settings, &why), OK);
     assert_non_null(strstr(buffer_string(&settings), "\"github\""));
@@ -524,23 +511,21 @@ static void test_issuer__strangers_are_known_by_the_url(void **state)
     json_decref(body);
 }
 
-static void test_issuer__each_shared_url_has_its_own_preset(void **state)
+static void test_issuer__each_shared_url_has_its_own_preset(void **)
 {
-    (void)state;
     assert_string_equal(issuer_preset_at("https://gitlab.com")->name, "gitlab");
     assert_string_equal(issuer_preset_at("https://agent.buildkite.com")->name, "buildkite");
     assert_string_equal(issuer_preset_at("https://accounts.google.com")->name, "google");
     assert_null(issuer_preset_at("https://gitlab.example"));
 }
 
-static void test_issuer__a_url_has_only_printable_ascii_and_no_fragment(void **state)
+static void test_issuer__a_url_has_only_printable_ascii_and_no_fragment(void **)
 {
     static const char *const refused[] = {"https://a.example/a b",  "https://a.example/\r\n",
                                           "https://a.example/\x7f", "https://a.example/\303\244",
                                           "https://a.example/#a",   "https:///a"};
     struct reason why;
 
-    (void)state;
     assert_int_equal(issuer_url_check("https://a.example/!~?a=b", "it", &why), OK);
     for (size_t i = 0; i < sizeof refused / sizeof refused[0]; i++) {
         if (issuer_url_check(refused[i], "it", &why) != ERROR_INVALID) {
@@ -549,7 +534,7 @@ static void test_issuer__a_url_has_only_printable_ascii_and_no_fragment(void **s
     }
 }
 
-static void test_issuer__settings_for_people_are_short_words_beside_a_client(void **state)
+static void test_issuer__settings_for_people_are_short_words_beside_a_client(void **)
 {
     static const struct {
         const char *purpose, *key, *value;
@@ -565,7 +550,6 @@ static void test_issuer__settings_for_people_are_short_words_beside_a_client(voi
         {"audience", "name_claim", "upn", 0, ERROR_INVALID},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         json_t *body = json_pack("{s:s, s:s, s:o}", "url", "https://a.example", rows[i].purpose,
                                  "us", rows[i].key,

@@ -30,16 +30,14 @@ void control_propose(struct worker *worker, struct control_propose *request, con
     access_propose(worker, request, cb);
 }
 
-void control_status(struct control *control, struct consensus_status *out)
+void control_status(struct control *, struct consensus_status *out)
 {
-    (void)control;
     raft.was_asked = true;
     *out = (struct consensus_status){.role = raft.is_leader ? ROLE_LEADER : ROLE_FOLLOWER};
 }
 
-void control_read(struct worker *worker, struct control_read *request, control_read_cb cb)
+void control_read(struct worker *, struct control_read *request, control_read_cb cb)
 {
-    (void)worker;
     cb(request, OK);
 }
 
@@ -576,12 +574,11 @@ static void test_keys__the_outage_of_one_issuer_is_reported_and_leaves_the_other
     site_close(&site);
 }
 
-static void hasten_timer(uv_handle_t *handle, void *data)
+static void hasten_timer(uv_handle_t *handle, void *)
 {
     uv_timer_t *timer = (uv_timer_t *)handle;
     uint64_t period_ms = handle->type == UV_TIMER ? uv_timer_get_repeat(timer) : 0;
 
-    (void)data;
     if (period_ms > 0) {
         uv_timer_set_repeat(timer, 1);
         assert_int_equal(uv_timer_again(timer), 0);

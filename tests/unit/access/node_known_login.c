@@ -105,7 +105,7 @@ static void log_in_robot(struct catalog_fixture *fixture, struct worker *worker,
     credentials_release(&check.credentials);
 }
 
-static void test_known_login__ends_with_its_key(void **state)
+static void test_known_login__ends_with_its_key(void **)
 {
     struct known_login login = {.header_size = 0};
     struct catalog_fixture fixture;
@@ -113,7 +113,6 @@ static void test_known_login__ends_with_its_key(void **state)
     struct command_id id;
     struct worker worker;
 
-    (void)state;
     start(&fixture, &worker);
     log_in_robot(&fixture, &worker, &login);
     assert_int_equal(next_request(&worker, &login, fixture.time_ms), OK);
@@ -127,13 +126,12 @@ static void test_known_login__ends_with_its_key(void **state)
     end(&fixture, &worker);
 }
 
-static void test_known_login__has_the_rights_of_the_moment(void **state)
+static void test_known_login__has_the_rights_of_the_moment(void **)
 {
     struct known_login login = {.header_size = 0};
     struct catalog_fixture fixture;
     struct worker worker;
 
-    (void)state;
     start(&fixture, &worker);
     log_in_robot(&fixture, &worker, &login);
     put_user(&fixture, "ci", "ann", 0, bytes_of(no_grants, sizeof no_grants));
@@ -163,13 +161,12 @@ static void log_in_ann(struct catalog_fixture *fixture, struct known_login *logi
     credentials_release(&check.credentials);
 }
 
-static void test_known_login__ends_with_its_password(void **state)
+static void test_known_login__ends_with_its_password(void **)
 {
     struct known_login login = {.header_size = 0};
     struct catalog_fixture fixture;
     struct worker worker;
 
-    (void)state;
     start(&fixture, &worker);
     log_in_ann(&fixture, &login);
     assert_int_equal(next_request(&worker, &login, fixture.time_ms), OK);
@@ -184,13 +181,12 @@ static void test_known_login__ends_with_its_password(void **state)
 
 /* --- headers ---------------------------------------------------------------------------------- */
 
-static void test_known_login__is_that_of_one_header(void **state)
+static void test_known_login__is_that_of_one_header(void **)
 {
     static const uint8_t long_header[KNOWN_LOGIN_HEADER + 1] = "Basic ";
     struct known_login login = {.header_size = 0};
     struct login_check check = {.data = NULL};
 
-    (void)state;
     assert_int_equal(credentials_set(text_of("ann"), text_of("secret"), &check.credentials), OK);
     assert_false(known_login_is(&login, BYTES_NONE));
     known_login_keep(&login, text_of(HEADER), &check);
@@ -205,13 +201,12 @@ static void test_known_login__is_that_of_one_header(void **state)
     credentials_release(&check.credentials);
 }
 
-static void test_known_login__of_a_directory_ends_when_it_must_be_asked_again(void **state)
+static void test_known_login__of_a_directory_ends_when_it_must_be_asked_again(void **)
 {
     struct known_login login = {.header_size = 0};
     struct catalog_fixture fixture;
     struct worker worker;
 
-    (void)state;
     start(&fixture, &worker);
     log_in_ann(&fixture, &login);
     login.until_ms = clock_monotonic_ms() + DAY;
@@ -222,12 +217,11 @@ static void test_known_login__of_a_directory_ends_when_it_must_be_asked_again(vo
 }
 
 /* The next request would not know that the login is offline, and so could approve. */
-static void test_known_login__an_offline_one_is_not_kept(void **state)
+static void test_known_login__an_offline_one_is_not_kept(void **)
 {
     struct known_login login = {.header_size = 0};
     struct login_check check = {.is_offline = true};
 
-    (void)state;
     assert_int_equal(credentials_set(text_of("ann"), text_of("secret"), &check.credentials), OK);
     known_login_keep(&login, text_of(HEADER), &check);
     assert_false(known_login_is(&login, text_of(HEADER)));

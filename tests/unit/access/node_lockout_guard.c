@@ -113,14 +113,13 @@ static int setup(void **state)
     return cluster_setup(state);
 }
 
-static void test_lockout_guard__all_nodes_at_once_let_no_more_through(void **state)
+static void test_lockout_guard__all_nodes_at_once_let_no_more_through(void **)
 {
     struct login logins[NODES][AT_ONCE];
     unsigned n[GUESS_TOO_MANY + 1] = {};
     uint64_t begun_ms = clock_monotonic_ms();
     bool has_heard_all;
 
-    (void)state;
     for (unsigned i = 0; i < AT_ONCE; i++) {
         for (unsigned node = 0; node < NODES; node++) {
             start(&logins[node][i], node, 1, (uint8_t)(1 + node * AT_ONCE + i));
@@ -139,12 +138,11 @@ static void test_lockout_guard__all_nodes_at_once_let_no_more_through(void **sta
     assert_int_equal(n[GUESS_TOO_MANY], NODES * AT_ONCE - directory.n_asked);
 }
 
-static void test_lockout_guard__one_wrong_password_counts_once(void **state)
+static void test_lockout_guard__one_wrong_password_counts_once(void **)
 {
     struct login logins[NODES];
     unsigned n_known = 0;
 
-    (void)state;
     for (unsigned node = 0; node < NODES; node++) {
         start(&logins[node], node, 1, 1);
     }
@@ -155,11 +153,10 @@ static void test_lockout_guard__one_wrong_password_counts_once(void **state)
     assert_int_equal(n_known, NODES - 1);
 }
 
-static void test_lockout_guard__people_come_in_while_strangers_try(void **state)
+static void test_lockout_guard__people_come_in_while_strangers_try(void **)
 {
     struct login strangers[NODES][AT_ONCE], people[NODES];
 
-    (void)state;
     for (unsigned node = 0; node < NODES; node++) { /* News of a login may come late. */
         pass(node, 1, RIGHT);
     }
@@ -180,12 +177,11 @@ static void test_lockout_guard__people_come_in_while_strangers_try(void **state)
     assert_true(directory.most_wrong <= FAILED_ATTEMPTS_MAX + 1);
 }
 
-static void test_lockout_guard__a_node_that_starts_anew_adds_none(void **state)
+static void test_lockout_guard__a_node_that_starts_anew_adds_none(void **)
 {
     struct test_node *first = &cluster.nodes[0];
     char internal[64];
 
-    (void)state;
     snprintf(internal, sizeof internal, "%s", first->internal);
     for (uint8_t i = 1; i <= FAILED_ATTEMPTS_MAX; i++) {
         pass(i % NODES, 1, i);
@@ -198,9 +194,8 @@ static void test_lockout_guard__a_node_that_starts_anew_adds_none(void **state)
     assert_int_equal(directory.n_asked, FAILED_ATTEMPTS_MAX);
 }
 
-static void test_lockout_guard__a_node_that_is_left_alone_lets_people_in(void **state)
+static void test_lockout_guard__a_node_that_is_left_alone_lets_people_in(void **)
 {
-    (void)state;
     assert_int_equal(try(1, 1, RIGHT), GUESS_NEW);
     node_stop(&cluster.nodes[0]);
     assert_int_equal(try(1, 2, 1), GUESS_NEW);
@@ -215,9 +210,8 @@ static void test_lockout_guard__a_node_that_is_left_alone_lets_people_in(void **
     assert_int_equal(try(2, 1, RIGHT), GUESS_NEW); /* It worked at another node. */
 }
 
-static void test_lockout_guard__a_login_ends_the_wrong_ones_at_all_nodes(void **state)
+static void test_lockout_guard__a_login_ends_the_wrong_ones_at_all_nodes(void **)
 {
-    (void)state;
     pass(0, 1, RIGHT);
     for (uint8_t i = 1; i <= FAILED_ATTEMPTS_MAX; i++) {
         pass(0, 1, i);
@@ -230,14 +224,13 @@ static void test_lockout_guard__a_login_ends_the_wrong_ones_at_all_nodes(void **
     assert_int_equal(directory.most_wrong, FAILED_ATTEMPTS_MAX);
 }
 
-static void test_lockout_guard__gossip_needs_one_vote_for_each_event(void **state)
+static void test_lockout_guard__gossip_needs_one_vote_for_each_event(void **)
 {
     struct lockout_guard *guard = lockout_guard_open();
     struct bytes wrong = BYTES_LITERAL("01010000000000000101000000000000~");
     struct bytes other = BYTES_LITERAL("01010000000000000101000000000000-");
     struct bytes votes = BYTES_LITERAL("00000000000000010000000000000002");
 
-    (void)state;
     for (size_t size = 0; size <= votes.size; size++) {
         assert_int_equal(lockout_guard_hear_votes(guard, wrong, bytes_slice(votes, 0, size)),
                          size == 16);
@@ -247,18 +240,16 @@ static void test_lockout_guard__gossip_needs_one_vote_for_each_event(void **stat
 }
 
 /* As on a busy machine: for each password, another member seems absent. */
-static void test_lockout_guard__changing_majorities_let_no_more_through(void **state)
+static void test_lockout_guard__changing_majorities_let_no_more_through(void **)
 {
-    (void)state;
     for (uint8_t i = 0; i < 2 * NODES; i++) {
         try_without(i % NODES, 1u << (i + 2) % NODES, i + 1);
     }
     assert_in_range(directory.n_asked, 0, FAILED_ATTEMPTS_MAX);
 }
 
-static void test_lockout_guard__both_sides_of_a_split_let_no_more_through(void **state)
+static void test_lockout_guard__both_sides_of_a_split_let_no_more_through(void **)
 {
-    (void)state;
     for (uint8_t i = 1; i <= FAILED_ATTEMPTS_MAX; i++) {
         try_without(0, 4, i);
         try_without(2, 1 | 2, 10 + i);
@@ -267,11 +258,10 @@ static void test_lockout_guard__both_sides_of_a_split_let_no_more_through(void *
 }
 
 /* Nodes of older versions report the directory's answer without the id of a vote. */
-static void test_lockout_guard__a_refusal_at_an_older_node_is_not_repeated(void **state)
+static void test_lockout_guard__a_refusal_at_an_older_node_is_not_repeated(void **)
 {
     const struct guess guess = {.person = {1, 1}, .password = {1, 1}};
 
-    (void)state;
     for (unsigned node = 0; node < NODES; node++) {
         lockout_guard_hear(guard_of(&cluster.nodes[node]), (const uint8_t *)&guess,
                            GOSSIP_GUESS_WRONG);
@@ -281,7 +271,7 @@ static void test_lockout_guard__a_refusal_at_an_older_node_is_not_repeated(void 
     assert_int_equal(directory.n_asked, 1);
 }
 
-static void test_lockout_guard__a_member_counts_each_guess_that_it_agrees_to(void **state)
+static void test_lockout_guard__a_member_counts_each_guess_that_it_agrees_to(void **)
 {
     static const struct {
         const char *guess, *vote;
@@ -297,7 +287,6 @@ static void test_lockout_guard__a_member_counts_each_guess_that_it_agrees_to(voi
     };
     struct lockout_guard *guard = lockout_guard_open();
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct guess_tally tally = {};
         uint64_t retry_ms;
@@ -332,11 +321,10 @@ static enum guess_decision try_alone(struct lockout_guard *guard, uint8_t passwo
     return decision;
 }
 
-static void test_lockout_guard__a_single_node_sends_each_password_once(void **state)
+static void test_lockout_guard__a_single_node_sends_each_password_once(void **)
 {
     struct lockout_guard *guard = lockout_guard_open();
 
-    (void)state;
     assert_int_equal(try_alone(guard, 1, false), GUESS_NEW);
     assert_int_equal(try_alone(guard, 1, false), GUESS_WAIT);
     assert_int_equal(try_alone(guard, 2, true), GUESS_NEW);
@@ -346,20 +334,18 @@ static void test_lockout_guard__a_single_node_sends_each_password_once(void **st
     lockout_guard_close(guard);
 }
 
-static void test_lockout_guard__members_that_are_down_have_no_share(void **state)
+static void test_lockout_guard__members_that_are_down_have_no_share(void **)
 {
-    (void)state;
     try_without(0, 2 | 4, 1);
     try_without(0, 2 | 4, 2);
     assert_int_equal(directory.n_asked, 1);
 }
 
-static void test_lockout_guard__a_refusal_that_only_other_members_know_counts(void **state)
+static void test_lockout_guard__a_refusal_that_only_other_members_know_counts(void **)
 {
     const struct guess guess = {.person = {1, 1}, .password = {1, 1}};
     uint64_t begun_ms;
 
-    (void)state;
     for (unsigned node = 1; node < NODES; node++) {
         lockout_guard_hear(guard_of(&cluster.nodes[node]), (const uint8_t *)&guess,
                            GOSSIP_GUESS_WRONG);
@@ -370,7 +356,7 @@ static void test_lockout_guard__a_refusal_that_only_other_members_know_counts(vo
 }
 
 /* The tally of a round may be out of date, because the person has logged in meanwhile. */
-static void test_lockout_guard__a_password_that_worked_gets_another_round(void **state)
+static void test_lockout_guard__a_password_that_worked_gets_another_round(void **)
 {
     static struct worker worker;
     struct lockout_guard *guard = lockout_guard_open();
@@ -380,7 +366,6 @@ static void test_lockout_guard__a_password_that_worked_gets_another_round(void *
                               .until_ms = UINT64_MAX};
     struct guess wrong = vote.guess;
 
-    (void)state;
     assert_int_equal(uv_loop_init(&worker.loop), 0);
     lockout_guard_hear(guard, (const uint8_t *)&vote.guess, GOSSIP_GUESS_WORKED);
     for (uint8_t i = 1; i <= FAILED_ATTEMPTS_MAX + 1; i++) {

@@ -31,15 +31,13 @@ void control_propose(struct worker *worker, struct control_propose *request, con
     access_propose(worker, request, cb);
 }
 
-void control_status(struct control *control, struct consensus_status *out)
+void control_status(struct control *, struct consensus_status *out)
 {
-    (void)control;
     *out = (struct consensus_status){.role = ROLE_LEADER};
 }
 
-void control_read(struct worker *worker, struct control_read *request, control_read_cb cb)
+void control_read(struct worker *, struct control_read *request, control_read_cb cb)
 {
-    (void)worker;
     assert_true(n_reads < COUNT(reads));
     request->cb = cb;
     reads[n_reads++] = request;
@@ -435,10 +433,8 @@ static void test_directories__that_know_the_account_are_asked_first(void **state
 
 /* --- refusals with a directory ---------------------------------------------------------------- */
 
-static void watch_nothing(void *data, const struct directory_lookup *lookup)
+static void watch_nothing(void *, const struct directory_lookup *)
 {
-    (void)data;
-    (void)lookup;
 }
 
 /* The directory has no servers in its settings, so it is silent without any connection. */

@@ -85,12 +85,11 @@ static void hear_login(struct crowded_node *node, const char *user)
     assert_true(logins_hear(access_logins(node->worker.access), bytes_of(text, sizeof text)));
 }
 
-static void test_logins__only_a_quieter_network_gets_a_place_in_a_full_queue(void **state)
+static void test_logins__only_a_quieter_network_gets_a_place_in_a_full_queue(void **)
 {
     static const char *const passwords[] = {"a", "b", "c", "d", "e"};
     struct crowded_node *node = open_crowded(5);
 
-    (void)state;
     /* Each attempt adds to ann's load, so that none of the crowd has more in the end. */
     for (uint8_t i = 0; i < 4; i++) {
         assert_true(start_check(node, &node->others[i], "ann", passwords[i], (uint8_t)(2 + i)));
@@ -101,12 +100,11 @@ static void test_logins__only_a_quieter_network_gets_a_place_in_a_full_queue(voi
     fixture_release(&node->fixture);
 }
 
-static void test_logins__a_repeated_password_keeps_its_place(void **state)
+static void test_logins__a_repeated_password_keeps_its_place(void **)
 {
     struct crowded_node *node = open_crowded(2 + LOGINS_QUEUE_MAX);
     char user[16];
 
-    (void)state;
     assert_true(is_taken(node, node->last_user, 1));
     assert_true(is_taken(node, "latest", 1)); /* The repeated one has moved to a better place. */
     /* People from quiet networks take the places of all others. */
@@ -121,22 +119,20 @@ static void test_logins__a_repeated_password_keeps_its_place(void **state)
     fixture_release(&node->fixture);
 }
 
-static void test_logins__an_account_that_logged_in_recently_has_its_own_place(void **state)
+static void test_logins__an_account_that_logged_in_recently_has_its_own_place(void **)
 {
     struct crowded_node *node = open_crowded(1);
 
-    (void)state;
     hear_login(node, "ann");
     assert_true(is_taken(node, "ann", 1));
     assert_int_equal(count_dropped(node->crowd, WAITING), 0);
     fixture_release(&node->fixture);
 }
 
-static void test_logins__repeats_of_a_password_have_a_limit(void **state)
+static void test_logins__repeats_of_a_password_have_a_limit(void **)
 {
     struct crowded_node *node = open_crowded(LOGINS_REPEATS_MAX + 1);
 
-    (void)state;
     for (size_t i = 0; i < LOGINS_REPEATS_MAX; i++) {
         assert_true(is_taken(node, "user-0", 1));
     }

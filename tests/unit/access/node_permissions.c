@@ -45,13 +45,12 @@ static void put_group(struct access_fixture *fixture, const char *name, const ch
 
 /* --- identities ------------------------------------------------------------------------------- */
 
-static void test_identity__an_actor_is_one_printable_word(void **state)
+static void test_identity__an_actor_is_one_printable_word(void **)
 {
     static const char *const refused[] = {"", " ann", "ann smith", "ann\n", "ann\x7f"};
     char longest[ACTOR_MAX + 1];
     struct identity identity;
 
-    (void)state;
     assert_int_equal(identity_of("anonymous").kind, IDENTITY_ANONYMOUS);
     assert_int_equal(identity_of("node/7").kind, IDENTITY_NODE);
     assert_int_equal(identity_of("node-7").kind, IDENTITY_USER);

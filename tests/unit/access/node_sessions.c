@@ -371,12 +371,11 @@ static void test_image_key__opens_one_image_and_its_blobs_for_a_scanner(void **s
 
 /* --- keys ------------------------------------------------------------------------------------- */
 
-static void test_key__is_told_from_a_password_by_its_form(void **state)
+static void test_key__is_told_from_a_password_by_its_form(void **)
 {
     char key[ROBOT_KEY_TEXT + 2] = "";
     uint8_t hash[32];
 
-    (void)state;
     robot_key_make(key);
     assert_true(robot_key_is_one(text_of(key)));
     assert_false(robot_key_is_one(bytes_of(key, ROBOT_KEY_TEXT - 1)));
@@ -390,7 +389,7 @@ static void test_key__is_told_from_a_password_by_its_form(void **state)
     assert_false(robot_key_is_one(text_of(key)));
 }
 
-static void test_key__of_a_robot_ends_soon_in_its_last_two_weeks(void **state)
+static void test_key__of_a_robot_ends_soon_in_its_last_two_weeks(void **)
 {
     static const struct {
         const char *name;
@@ -407,7 +406,6 @@ static void test_key__of_a_robot_ends_soon_in_its_last_two_weeks(void **state)
         {"the last third of a long key", 2, 90, 75, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct robot_key keys[2] = {{.ends_ms = 0}};
 

@@ -10,7 +10,7 @@
 #include <jansson.h>
 #include <string.h>
 
-static void test_sign_on__asks_for_what_an_id_token_leaves_out(void **state)
+static void test_sign_on__asks_for_what_an_id_token_leaves_out(void **)
 {
     static const struct {
         const char *claims;
@@ -30,7 +30,6 @@ static void test_sign_on__asks_for_what_an_id_token_leaves_out(void **state)
          false},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         json_t *claims = json_loads(cases[i].claims, 0, NULL);
 
@@ -43,7 +42,7 @@ static void test_sign_on__asks_for_what_an_id_token_leaves_out(void **state)
     }
 }
 
-static void test_sign_on__an_address_keeps_its_own_decision(void **state)
+static void test_sign_on__an_address_keeps_its_own_decision(void **)
 {
     static const struct {
         const char *claims, *userinfo;
@@ -56,7 +55,6 @@ static void test_sign_on__an_address_keeps_its_own_decision(void **state)
          "{\"sub\":\"7\",\"email\":\"a@b\",\"email_verified\":false}"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         json_t *claims = json_loads(cases[i].claims, 0, NULL);
         json_t *userinfo = json_loads(cases[i].userinfo, 0, NULL);
@@ -71,11 +69,10 @@ static void test_sign_on__an_address_keeps_its_own_decision(void **state)
 
 /* Wherever a secret, a line's end or a cut falls, the quote is one short line without the secret.
  */
-static void test_sign_on__quotes_are_safe(void **state)
+static void test_sign_on__quotes_are_safe(void **)
 {
     static const char *const secrets[] = {"", "s3cr3t-s3cr3t", NULL};
 
-    (void)state;
     for (int at = 0; at < 600; at++) {
         json_t *body = json_pack("{s:s, s:o}", "error", "invalid_client", "error_description",
                                  json_sprintf("%*s\033\303\244%s\nTrace", at, "", secrets[1]));
@@ -91,7 +88,7 @@ static void test_sign_on__quotes_are_safe(void **state)
     }
 }
 
-static void test_sign_on__userinfo_fills_gaps_only_for_the_same_person(void **state)
+static void test_sign_on__userinfo_fills_gaps_only_for_the_same_person(void **)
 {
     json_t *claims = access_json("{'sub':'7','name':'uma','groups':null,'realm':{'id':1}}");
     json_t *other = access_json("{'sub':'8','groups':['admins']}");
@@ -99,7 +96,6 @@ static void test_sign_on__userinfo_fills_gaps_only_for_the_same_person(void **st
     json_t *expected =
         access_json("{'sub':'7','name':'uma','groups':['a'],'realm':{'id':1,'roles':[]}}");
 
-    (void)state;
     assert_false(sign_on_claims_add(claims, other));
     assert_true(sign_on_claims_add(claims, own));
     assert_true(json_equal(claims, expected));
@@ -110,7 +106,7 @@ static void test_sign_on__userinfo_fills_gaps_only_for_the_same_person(void **st
 }
 
 /* Only a refusal of the person may end that person's access. */
-static void test_sign_on__a_refusal_is_an_outage_our_fault_or_the_persons(void **state)
+static void test_sign_on__a_refusal_is_an_outage_our_fault_or_the_persons(void **)
 {
     static const struct {
         unsigned status;
@@ -132,7 +128,6 @@ static void test_sign_on__a_refusal_is_an_outage_our_fault_or_the_persons(void *
         {403, "access_denied", FAILURE_PERSON},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         if (refusal_kind(rows[i].status, bytes_of_string(rows[i].code)) != rows[i].kind) {
             fail_msg("%u %s", rows[i].status, rows[i].code);

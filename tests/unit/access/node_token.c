@@ -95,9 +95,8 @@ static enum error read_at(struct fixture *fixture, struct bytes text, uint64_t n
     return rv;
 }
 
-static bool may_pull(void *data, unsigned action, struct bytes repository)
+static bool may_pull(void *, unsigned action, struct bytes repository)
 {
-    (void)data;
     return action == ACTION_PULL && !bytes_equal_string(repository, "secret");
 }
 
@@ -208,7 +207,7 @@ static void test_token__a_key_ends_without_a_successor(void **state)
     assert_int_equal(read_at(fixture, buffer_view(&fixture->token), end_s + 1), ERROR_UNAUTHORIZED);
 }
 
-static void test_token__scopes_are_cut_to_what_is_allowed(void **state)
+static void test_token__scopes_are_cut_to_what_is_allowed(void **)
 {
     static const char *const junk[] = {"",
                                        ":",
@@ -223,7 +222,6 @@ static void test_token__scopes_are_cut_to_what_is_allowed(void **state)
                                        "registry:other:*"};
     json_t *access = json_array();
 
-    (void)state;
     for (size_t i = 0; i < sizeof junk / sizeof junk[0]; i++) {
         token_grant(access, text_of(junk[i]), may_pull, NULL);
         assert_int_equal(json_array_size(access), 0);

@@ -98,12 +98,11 @@ static struct identity_provider issuer_named(struct bytes name)
 }
 
 /* The user "ann", her robot "ci", and the issuer "corp". */
-static int setup(void **state)
+static int setup(void **)
 {
     const struct user_record ann = user_named("ann", ""), ci = user_named("ci", "ann");
     const struct identity_provider corp = issuer_named(text_of("corp"));
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_10);
     APPLIED(command_user_put, &ann);
@@ -112,16 +111,15 @@ static int setup(void **state)
     return 0;
 }
 
-static int teardown(void **state)
+static int teardown(void **)
 {
-    (void)state;
     fixture_end(&fixture);
     return 0;
 }
 
 /* --- accounts --------------------------------------------------------------------------------- */
 
-static void test_account__of_any_kind_needs_valid_names_and_grants(void **state)
+static void test_account__of_any_kind_needs_valid_names_and_grants(void **)
 {
     const struct trust_rule rule = {
         .issuer = text_of("corp"), .claims = text_of("{}"), .life_ms = 1};
@@ -130,7 +128,6 @@ static void test_account__of_any_kind_needs_valid_names_and_grants(void **state)
                                   user_named("a", "ci"),    user_named("a", "ann")};
     const size_t n = sizeof wrong / sizeof wrong[0];
 
-    (void)state;
     wrong[n - 1].bindings = BYTES_LITERAL("\x91");
     for (size_t i = 0; i < n; i++) {
         struct trust_rule named = rule;
@@ -147,11 +144,10 @@ static void test_account__of_any_kind_needs_valid_names_and_grants(void **state)
     }
 }
 
-static void test_user__needs_a_whole_salt_and_hash(void **state)
+static void test_user__needs_a_whole_salt_and_hash(void **)
 {
     struct user_record user = user_named("bob", "");
 
-    (void)state;
     user.salt = filler(15);
     INVALID(command_user_put, &user);
     user.salt = filler(16);
@@ -162,11 +158,10 @@ static void test_user__needs_a_whole_salt_and_hash(void **state)
     APPLIED_ONLY_INTACT(command_user_delete, user.name);
 }
 
-static void test_import__needs_a_bcrypt_hash_and_a_free_name(void **state)
+static void test_import__needs_a_bcrypt_hash_and_a_free_name(void **)
 {
     struct user_record user = user_named("bob", "");
 
-    (void)state;
     INVALID(command_user_import, &user, filler(strlen(BCRYPT)));
     APPLIED_ONLY_INTACT(command_user_import, &user, text_of(BCRYPT));
     user.revision = fixture.time_ms;
@@ -178,13 +173,12 @@ static void test_import__needs_a_bcrypt_hash_and_a_free_name(void **state)
 }
 
 /* Each grant of admin on "*" is stored with GRANT_LOCAL, which takes two more bytes. */
-static void test_grants__must_fit_in_their_stored_form(void **state)
+static void test_grants__must_fit_in_their_stored_form(void **)
 {
     struct user_record user = user_named("bob", "");
     struct group_record group = {.name = text_of("team"), .members = NO_MEMBERS};
     const size_t n_fitting = (GRANTS_SIZE_MAX - 3) / 6;
 
-    (void)state;
     for (size_t n = n_fitting + 1; n >= n_fitting; n--) {
         const enum error expected = n > n_fitting ? ERROR_INVALID : OK;
         struct buffer grants = fixture_command();
@@ -203,12 +197,11 @@ static void test_grants__must_fit_in_their_stored_form(void **state)
     }
 }
 
-static void test_robot__needs_a_named_key_and_keeps_no_part_of_a_password(void **state)
+static void test_robot__needs_a_named_key_and_keeps_no_part_of_a_password(void **)
 {
     const struct bytes ci = text_of("ci"), name = text_of("next");
     struct user_record robot = user_named("cd", "ann");
 
-    (void)state;
     INVALID(command_robot_put, &robot, filler(31), name, HOUR_MS);
     INVALID(command_robot_put, &robot, numbered(1), BYTES_NONE, HOUR_MS);
     INVALID(command_robot_put, &robot, numbered(1), name, ROBOT_KEY_LIFE_MAX + 1);
@@ -225,13 +218,12 @@ static void test_robot__needs_a_named_key_and_keeps_no_part_of_a_password(void *
     APPLIED_ONLY_INTACT(command_robot_delete, robot.name);
 }
 
-static void test_key__needs_a_person_a_plain_label_and_valid_limits(void **state)
+static void test_key__needs_a_person_a_plain_label_and_valid_limits(void **)
 {
     static const char *const wrong_labels[] = {"a\xe4", "a b", "-@", ".@", "@a"};
     struct login_key key = {.owner = text_of("ci"), .hash = numbered(1)};
     const struct bytes label = text_of("a.B_9-");
 
-    (void)state;
     INVALID(command_key_put, &key, label, HOUR_MS);
     key.owner = text_of("ann");
     for (size_t i = 0; i < sizeof wrong_labels / sizeof wrong_labels[0]; i++) {
@@ -244,13 +236,12 @@ static void test_key__needs_a_person_a_plain_label_and_valid_limits(void **state
     APPLIED_ONLY_INTACT(command_key_delete, text_of("ann@a.B_9-"));
 }
 
-static void test_trust_rule__needs_a_short_life_and_room(void **state)
+static void test_trust_rule__needs_a_short_life_and_room(void **)
 {
     const struct user_record user = user_named("", "");
     struct trust_rule rule = {
         .name = numbered(0), .issuer = text_of("corp"), .claims = text_of("{}")};
 
-    (void)state;
     INVALID(command_trust_put, &rule, &user);
     rule.life_ms = TRUST_LIFE_MAX + 1;
     INVALID(command_trust_put, &rule, &user);
@@ -267,11 +258,10 @@ static void test_trust_rule__needs_a_short_life_and_room(void **state)
 
 /* --- groups and providers --------------------------------------------------------------------- */
 
-static void test_group__needs_a_valid_name_valid_grants_and_its_revision(void **state)
+static void test_group__needs_a_valid_name_valid_grants_and_its_revision(void **)
 {
     struct group_record group = {text_of("a:b"), NO_GRANTS, NO_MEMBERS, USER_NEW};
 
-    (void)state;
     INVALID(command_group_put, &group);
     group.name = text_of("team");
     group.grants = BYTES_LITERAL("\x91");
@@ -286,12 +276,11 @@ static void test_group__needs_a_valid_name_valid_grants_and_its_revision(void **
     APPLIED_ONLY_INTACT(command_group_delete, group.name);
 }
 
-static void test_mapping__needs_a_provider_a_value_and_room(void **state)
+static void test_mapping__needs_a_provider_a_value_and_room(void **)
 {
     static struct mapping mappings[MAPPINGS_MAX + 1];
     struct group_record group = {text_of(SUBJECT_ANONYMOUS), NO_GRANTS, NO_MEMBERS, USER_ANY};
 
-    (void)state;
     for (size_t i = 0; i <= MAPPINGS_MAX; i++) {
         static char values[MAPPINGS_MAX + 1][8];
 
@@ -312,12 +301,11 @@ static void test_mapping__needs_a_provider_a_value_and_room(void **state)
     APPLIED_ONLY_INTACT(command_group_map, &group, mappings, MAPPINGS_MAX);
 }
 
-static void test_provider__needs_a_valid_name_and_room(void **state)
+static void test_provider__needs_a_valid_name_and_room(void **)
 {
     struct identity_provider provider = issuer_named(text_of("a b"));
     const struct bytes corp = text_of("corp"), other = text_of("other");
 
-    (void)state;
     INVALID(command_provider_put, &provider);
     provider.name = filler(PROVIDER_NAME_MAX + 1);
     INVALID(command_provider_put, &provider);
@@ -338,7 +326,7 @@ static void test_provider__needs_a_valid_name_and_room(void **state)
     APPLIED_ONLY_INTACT(command_provider_delete, corp);
 }
 
-static void test_external__needs_an_id_a_valid_name_and_sorted_groups(void **state)
+static void test_external__needs_an_id_a_valid_name_and_sorted_groups(void **)
 {
     static const char *const wrong_groups[] = {
         "short", "0123456789abcdef+", "0123456789abcdef0123456789abcdef",
@@ -346,7 +334,6 @@ static void test_external__needs_an_id_a_valid_name_and_sorted_groups(void **sta
     struct external_identity person = {.user = text_of("bob"), .provider = text_of("corp")};
     struct confirmation_news news = {.provider = person.provider, .id = text_of("id-1")};
 
-    (void)state;
     INVALID(command_external_put, &person);
     person.id = news.id;
     person.user = text_of("group:admins");
@@ -372,11 +359,10 @@ static void test_external__needs_an_id_a_valid_name_and_sorted_groups(void **sta
     APPLIED_ONLY_INTACT(command_confirmation, &news);
 }
 
-static void test_link__needs_a_user_who_is_no_robot(void **state)
+static void test_link__needs_a_user_who_is_no_robot(void **)
 {
     const struct bytes ann = text_of("ann"), corp = text_of("corp"), id = text_of("id-1");
 
-    (void)state;
     REFUSED(ERROR_NOT_FOUND, command_external_link, text_of("nobody"), corp, id);
     REFUSED(ERROR_NOT_FOUND, command_external_link, text_of("ci"), corp, id);
     REFUSED(ERROR_NOT_FOUND, command_external_link, ann, text_of("other"), id);
@@ -396,14 +382,13 @@ static enum error create_cluster(const char *id, const struct member_record *fir
     return fixture_apply(&fixture, &next_command.bytes);
 }
 
-static void test_member__needs_an_id_a_name_and_an_address(void **state)
+static void test_member__needs_an_id_a_name_and_an_address(void **)
 {
     const struct bytes name = text_of("node-2"), address = text_of("b:1");
     const struct member_record wrong[] = {{0, name, address}, {2, BYTES_NONE, address}, {2, name}},
                                right = {2, name, address};
     const struct user_record admin = user_named("a b", "");
 
-    (void)state;
     for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
         assert_int_equal(create_cluster(CLUSTER, &wrong[i], NULL), ERROR_INVALID);
         INVALID(command_member_put, &wrong[i], BYTES_NONE, NULL);
@@ -416,9 +401,8 @@ static void test_member__needs_an_id_a_name_and_an_address(void **state)
     APPLIED_ONLY_INTACT(command_member_remove, 2, UINT64_MAX);
 }
 
-static void test_join_token__needs_a_hash_a_use_and_room(void **state)
+static void test_join_token__needs_a_hash_a_use_and_room(void **)
 {
-    (void)state;
     INVALID(command_join_token_put, filler(31), HOUR_MS, 1);
     INVALID(command_join_token_put, numbered(0), HOUR_MS, 0);
     APPLIED_ONLY_INTACT(command_join_token_put, numbered(0), HOUR_MS, 1);
@@ -431,13 +415,12 @@ static void test_join_token__needs_a_hash_a_use_and_room(void **state)
     APPLIED(command_join_token_put, numbered(100), HOUR_MS, 1);
 }
 
-static void test_ca__needs_a_certificate_a_key_and_a_bridge(void **state)
+static void test_ca__needs_a_certificate_a_key_and_a_bridge(void **)
 {
     const struct member_record first = {1, text_of("node-1"), text_of("a:1")};
     const struct bytes pem = text_of("pem");
     uint8_t present[SHA256_SIZE];
 
-    (void)state;
     assert_int_equal(create_cluster(CLUSTER, &first, NULL), OK);
     ca_identify(text_of("ca"), present);
     INVALID(command_ca_replace, present, BYTES_NONE, pem, pem);
@@ -463,11 +446,10 @@ static void encode_certificates(struct buffer *out, const struct command_id *id,
     pack_bin(out, ca);
 }
 
-static void test_keys_and_ids__have_their_exact_sizes(void **state)
+static void test_keys_and_ids__have_their_exact_sizes(void **)
 {
     const struct acme_record account = {.text = text_of("thumbprint"), .key = text_of("key")};
 
-    (void)state;
     INVALID(encode_certificates, filler(SHA256_SIZE - 1));
     APPLIED_ONLY_INTACT(encode_certificates, filler(SHA256_SIZE));
     INVALID(command_session_end, filler(SESSION_ID_SIZE - 1));
@@ -481,7 +463,7 @@ static void test_keys_and_ids__have_their_exact_sizes(void **state)
 
 /* --- names from requests ---------------------------------------------------------------------- */
 
-static void test_lookup__finds_nothing_for_an_empty_or_overlong_name(void **state)
+static void test_lookup__finds_nothing_for_an_empty_or_overlong_name(void **)
 {
     const struct bytes names[] = {text_of(""), filler(2 * TABLE_KEY_MAX)}, ann = text_of("ann"),
                        corp = text_of("corp"), id = text_of("id-1");
@@ -495,7 +477,6 @@ static void test_lookup__finds_nothing_for_an_empty_or_overlong_name(void **stat
     struct bytes hash;
     char text[ACCOUNT_NAME_MAX];
 
-    (void)state;
     APPLIED(command_external_link, ann, corp, id);
     catalog_read(fixture.catalog, &txn);
     for (size_t i = 0; i < 2; i++) {

@@ -11,7 +11,7 @@
 
 #define TEXT_MAX 200
 
-static void test_check__new_names_are_plain_and_old_ones_stay(void **state)
+static void test_check__new_names_are_plain_and_old_ones_stay(void **)
 {
     static const struct {
         const char *name;
@@ -32,7 +32,6 @@ static void test_check__new_names_are_plain_and_old_ones_stay(void **state)
     };
     struct reason why;
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct bytes name = bytes_of_string(cases[i].name);
 
@@ -44,7 +43,7 @@ static void test_check__new_names_are_plain_and_old_ones_stay(void **state)
 }
 
 /* Links, grants and pipelines name people before their first login: these must never change. */
-static void test_from_outside__examples(void **state)
+static void test_from_outside__examples(void **)
 {
     static const char *const cases[][2] = {
         {"", ""},
@@ -65,7 +64,6 @@ static void test_from_outside__examples(void **state)
     };
     char name[ACCOUNT_NAME_PLAIN_MAX + 1];
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         (void)account_name_from_outside(bytes_of_string(cases[i][0]), name);
         assert_string_equal(name, cases[i][1]);
@@ -107,14 +105,13 @@ static size_t read_back(const char *name, uint8_t *out)
 }
 
 /* A name either gives its text back, or is marked as one with a hash, which every byte changes. */
-static void test_from_outside__gives_each_text_its_own_plain_name(void **state)
+static void test_from_outside__gives_each_text_its_own_plain_name(void **)
 {
     char name[ACCOUNT_NAME_PLAIN_MAX + 1], other[sizeof name];
     uint8_t text[TEXT_MAX], back[sizeof name];
     size_t n_hashed = 0, n_rounds = 20000;
     uint64_t seed = 43;
 
-    (void)state;
     for (size_t round = 0; round < n_rounds; round++) {
         size_t size = 1 + below(&seed, round % 4 == 0 ? TEXT_MAX : 30);
 
@@ -142,7 +139,7 @@ static void test_from_outside__gives_each_text_its_own_plain_name(void **state)
     assert_in_range(n_hashed, n_rounds / 10, n_rounds * 9 / 10);
 }
 
-static void test_of_person__finds_accounts_of_earlier_versions(void **state)
+static void test_of_person__finds_accounts_of_earlier_versions(void **)
 {
     static const char *const accounts[] = {"o'brien", "Ann", "kim~20~lee"};
     static const char *const cases[][2] = {{"O'Brien", "o'brien"},
@@ -154,7 +151,6 @@ static void test_of_person__finds_accounts_of_earlier_versions(void **state)
     struct catalog_fixture fixture;
     struct catalog_txn txn;
 
-    (void)state;
     fixture_init(&fixture);
     for (size_t i = 0; i < sizeof accounts / sizeof accounts[0]; i++) {
         const struct user_record user = {.name = text_of(accounts[i]),
@@ -171,13 +167,12 @@ static void test_of_person__finds_accounts_of_earlier_versions(void **state)
     fixture_release(&fixture);
 }
 
-static void test_check_in__no_new_account_passes_for_the_cluster(void **state)
+static void test_check_in__no_new_account_passes_for_the_cluster(void **)
 {
     const struct user_record old = {.name = text_of("caisson"), .bindings = BYTES_LITERAL("\x90")};
     struct catalog_fixture fixture;
     struct catalog_txn txn;
 
-    (void)state;
     fixture_init(&fixture);
     catalog_read(fixture.catalog, &txn);
     assert_int_equal(account_name_check_in(&txn, TABLE_USERS, text_of("Caisson"), NULL),

@@ -81,11 +81,10 @@ static uint64_t expect_ann(const char *hash, bool is_imported)
     return user.revision;
 }
 
-static void test_imported__the_first_login_replaces_the_hash_once(void **state)
+static void test_imported__the_first_login_replaces_the_hash_once(void **)
 {
     uint64_t revision;
 
-    (void)state;
     open_at(LEVEL_10);
     revision = import_user("ann", NO_GRANTS);
     rehash_ann(OLD_PASSWORD, revision - 1);
@@ -100,11 +99,10 @@ static void test_imported__the_first_login_replaces_the_hash_once(void **state)
     fixture_end(&fixture);
 }
 
-static void test_imported__ends_with_a_new_password_or_with_the_account(void **state)
+static void test_imported__ends_with_a_new_password_or_with_the_account(void **)
 {
     uint64_t revision;
 
-    (void)state;
     open_at(LEVEL_10);
     (void)import_user("ann", NO_GRANTS);
     put_user("ann", NULL, NO_GRANTS);
@@ -120,9 +118,8 @@ static void test_imported__ends_with_a_new_password_or_with_the_account(void **s
     fixture_end(&fixture);
 }
 
-static void test_admin__may_go_only_if_another_one_can_log_in(void **state)
+static void test_admin__may_go_only_if_another_one_can_log_in(void **)
 {
-    (void)state;
     open_at(LEVEL_10);
     put_user("root", OLD_PASSWORD, ADMINISTERS);
     put_user("without-password", NULL, ADMINISTERS);
@@ -175,11 +172,10 @@ static uint64_t count_ended_sessions(void)
     return n;
 }
 
-static void test_session__stays_ended_when_others_end_and_when_it_is_forgotten(void **state)
+static void test_session__stays_ended_when_others_end_and_when_it_is_forgotten(void **)
 {
     struct credential first, second, third;
 
-    (void)state;
     open_at(LEVEL_10);
     put_user("ann", OLD_PASSWORD, NO_GRANTS);
     first = begin_session();
@@ -236,7 +232,7 @@ static bool can_join(void)
     return is_good;
 }
 
-static void test_join_token__counts_only_while_its_creator_administers(void **state)
+static void test_join_token__counts_only_while_its_creator_administers(void **)
 {
     enum change { STAYS, LOSES_THE_RIGHT, IS_DELETED, IS_REPLACED };
     static const struct {
@@ -255,7 +251,6 @@ static void test_join_token__counts_only_while_its_creator_administers(void **st
         {"an older level records no creator", LEVEL_8, CLIENT_WITH_RIGHTS, IS_DELETED, true},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         open_at(cases[i].level);
         put_user("root", OLD_PASSWORD, ADMINISTERS);
@@ -276,9 +271,8 @@ static void test_join_token__counts_only_while_its_creator_administers(void **st
     }
 }
 
-static void test_join_token__is_removed_with_its_last_use(void **state)
+static void test_join_token__is_removed_with_its_last_use(void **)
 {
-    (void)state;
     for (uint64_t uses = 1; uses <= 2; uses++) {
         open_at(LEVEL_10);
         put_token_of_ann(NO_CLIENT, uses);
@@ -300,11 +294,10 @@ static void join(uint64_t id, const char *name, bool is_witness)
     assert_int_equal(fixture_apply(&fixture, &next_command.bytes), OK);
 }
 
-static void test_witness__cannot_lose_its_vote(void **state)
+static void test_witness__cannot_lose_its_vote(void **)
 {
     const struct label_change no_vote = {.votes = VOTES_NO};
 
-    (void)state;
     open_at(LEVEL_10);
     join(2, "storing", false);
     join(3, "witness", true);
@@ -314,9 +307,8 @@ static void test_witness__cannot_lose_its_vote(void **state)
 }
 
 /* Below LEVEL_6 it did, and logs of that time must be replayed with the same result. */
-static void test_member__that_is_replaced_does_not_let_the_level_rise(void **state)
+static void test_member__that_is_replaced_does_not_let_the_level_rise(void **)
 {
-    (void)state;
     for (unsigned level = LEVEL_5; level <= LEVEL_6; level++) {
         struct catalog_txn txn;
 

@@ -80,13 +80,12 @@ static enum error run(struct catalog_fixture *fixture, const struct auth_context
     return error;
 }
 
-static void test_auth_context__a_password_outlasts_other_changes_and_a_token_does_not(void **state)
+static void test_auth_context__a_password_outlasts_other_changes_and_a_token_does_not(void **)
 {
     struct auth_context token = {.user = text_of("ann")};
     struct catalog_fixture fixture;
     const struct auth_context password = start(&fixture, &token.credential.revision);
 
-    (void)state;
     put_user(&fixture, "bob", 1, may_push);
     assert_int_equal(run(&fixture, &token), OK);
     put_user(&fixture, "ann", 1, may_add);
@@ -99,7 +98,7 @@ static void test_auth_context__a_password_outlasts_other_changes_and_a_token_doe
     fixture_release(&fixture);
 }
 
-static void test_auth_context__logins_end_by_the_time_of_the_log(void **state)
+static void test_auth_context__logins_end_by_the_time_of_the_log(void **)
 {
     struct auth_context key = {.user = text_of("ann"), .credential.key = {1}};
     const struct login_key made = {.hash = bytes_of(key.credential.key, KEY_HASH_SIZE),
@@ -110,7 +109,6 @@ static void test_auth_context__logins_end_by_the_time_of_the_log(void **state)
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(&fixture);
 
-    (void)state;
     command_key_put(&command, &id, key.user, &made, text_of("k"), 60000);
     assert_int_equal(fixture_apply(&fixture, &command), OK);
     session.credential.ends_ms = fixture.time_ms + 60000;
@@ -122,26 +120,24 @@ static void test_auth_context__logins_end_by_the_time_of_the_log(void **state)
     fixture_release(&fixture);
 }
 
-static void test_auth_context__a_certificate_needs_its_issuer(void **state)
+static void test_auth_context__a_certificate_needs_its_issuer(void **)
 {
     struct catalog_fixture fixture;
     uint64_t revision;
     struct auth_context auth = start(&fixture, &revision);
 
-    (void)state;
     memcpy(auth.credential.issuer, "gone", sizeof "gone");
     assert_int_equal(run(&fixture, &auth), ERROR_UNAUTHORIZED);
     fixture_release(&fixture);
 }
 
-static void test_auth_context__every_right_counts(void **state)
+static void test_auth_context__every_right_counts(void **)
 {
     struct catalog_fixture fixture;
     struct buffer rights;
     uint64_t revision;
     struct auth_context auth = start(&fixture, &revision);
 
-    (void)state;
     buffer_init(&rights, AUTH_CONTEXT_RIGHTS_MAX);
     auth_context_add_right(&rights, ACTIONS_UPLOAD, text_of("a/b"));
     auth_context_add_right(&rights, ACTION_RETAG, text_of("a/b"));
@@ -161,14 +157,13 @@ static void test_auth_context__every_right_counts(void **state)
     fixture_release(&fixture);
 }
 
-static void test_auth_context__no_part_of_one_is_enough(void **state)
+static void test_auth_context__no_part_of_one_is_enough(void **)
 {
     struct catalog_fixture fixture;
     struct buffer packed;
     uint64_t revision;
     struct auth_context auth = start(&fixture, &revision);
 
-    (void)state;
     buffer_init(&packed, AUTH_CONTEXT_SIZE_MAX);
     auth_context_pack(&packed, &auth);
     for (size_t size = 1; size < packed.size; size++) {
@@ -180,14 +175,13 @@ static void test_auth_context__no_part_of_one_is_enough(void **state)
     fixture_release(&fixture);
 }
 
-static void test_auth_context__a_certificate_ends_with_a_change_of_its_issuer(void **state)
+static void test_auth_context__a_certificate_ends_with_a_change_of_its_issuer(void **)
 {
     const struct identity_provider issuer = {.name = text_of("corp"), .kind = PROVIDER_ISSUER};
     struct catalog_fixture fixture;
     uint64_t revision;
     struct auth_context auth = start(&fixture, &revision);
 
-    (void)state;
     assert_int_equal(RUN_AS_ADMIN(&fixture, command_provider_put, &issuer), OK);
     memcpy(auth.credential.issuer, "corp", sizeof "corp");
     auth.credential.issuer_revision = fixture.time_ms;
@@ -197,9 +191,8 @@ static void test_auth_context__a_certificate_ends_with_a_change_of_its_issuer(vo
     fixture_release(&fixture);
 }
 
-static void test_auth_context__must_state_its_number_of_fields(void **state)
+static void test_auth_context__must_state_its_number_of_fields(void **)
 {
-    (void)state;
     for (uint64_t settings_seen = 0; settings_seen <= 1; settings_seen++) {
         struct auth_context auth = {.user = text_of("ann"), .settings_seen = settings_seen};
         struct buffer packed = fixture_command();
@@ -212,7 +205,7 @@ static void test_auth_context__must_state_its_number_of_fields(void **state)
     }
 }
 
-static void test_auth_context__a_key_counts_only_for_its_owner_and_until_it_is_revoked(void **state)
+static void test_auth_context__a_key_counts_only_for_its_owner_and_until_it_is_revoked(void **)
 {
     struct auth_context auth = {.user = text_of("bob"), .credential.key = {1}};
     const struct login_key key = {.hash = bytes_of(auth.credential.key, KEY_HASH_SIZE),
@@ -220,7 +213,6 @@ static void test_auth_context__a_key_counts_only_for_its_owner_and_until_it_is_r
     struct catalog_fixture fixture;
     uint64_t revision;
 
-    (void)state;
     (void)start(&fixture, &revision);
     put_user(&fixture, "bob", 1, may_push);
     assert_int_equal(RUN_AS_ADMIN(&fixture, command_key_put, &key, text_of("k"), 60000), OK);
@@ -246,13 +238,12 @@ static bool may_still_retag(struct catalog_fixture *fixture, uint64_t then_ms)
     return may;
 }
 
-static void test_auth_context__does_not_pass_to_a_new_account_of_the_same_name(void **state)
+static void test_auth_context__does_not_pass_to_a_new_account_of_the_same_name(void **)
 {
     struct catalog_fixture fixture;
     uint64_t then_ms;
     const struct auth_context password = start(&fixture, &then_ms);
 
-    (void)state;
     assert_true(may_still_retag(&fixture, then_ms));
     put_user(&fixture, "ann", 1, may_add);
     assert_false(may_still_retag(&fixture, then_ms));

@@ -65,13 +65,12 @@ static bool would_gain(struct catalog_fixture *fixture, const char *from, const 
     return (rights_refused(&before) & rights_settle(&after)) != 0;
 }
 
-static void test_rename__is_refused_if_somebody_would_gain(void **state)
+static void test_rename__is_refused_if_somebody_would_gain(void **)
 {
     struct catalog_fixture fixture;
     const char *from = names[0];
     unsigned seed = 84, n_refused = 0, n_renamed = 0;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_9);
     fixture_image(&fixture, from, "one", "1");

@@ -136,12 +136,11 @@ static void start(struct catalog_fixture *fixture)
     assert_int_equal(map_group(fixture, "developers", "CN=Developers"), OK);
 }
 
-static void test_login__makes_an_account_with_the_groups_rights(void **state)
+static void test_login__makes_an_account_with_the_groups_rights(void **)
 {
     struct catalog_fixture fixture;
     uint64_t revision;
 
-    (void)state;
     start(&fixture);
     assert_int_equal(log_in(&fixture, "id-1", "alice", "CN=Developers"), OK);
     assert_int_equal(log_in(&fixture, "id-2", "bob", ""), OK);
@@ -160,11 +159,10 @@ static void test_login__makes_an_account_with_the_groups_rights(void **state)
     fixture_release(&fixture);
 }
 
-static void test_login__takes_no_name_that_somebody_has(void **state)
+static void test_login__takes_no_name_that_somebody_has(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     start(&fixture);
     assert_int_equal(put_user(&fixture, "carol", ACTION_PULL, true), OK);
     assert_int_equal(log_in(&fixture, "id-3", "carol", ""), ERROR_CONFLICT);
@@ -178,11 +176,10 @@ static void test_login__takes_no_name_that_somebody_has(void **state)
     fixture_release(&fixture);
 }
 
-static void test_login__gets_no_name_that_differs_only_in_case(void **state)
+static void test_login__gets_no_name_that_differs_only_in_case(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     start(&fixture);
     assert_int_equal(put_user(&fixture, "Ann", ACTION_PULL, true), OK);
     assert_int_equal(put_user(&fixture, "Carol", ACTION_PUSH, true), OK);
@@ -199,11 +196,10 @@ static void test_login__gets_no_name_that_differs_only_in_case(void **state)
 }
 
 /* Somebody was removed from the directory, and made anew there under the same name. */
-static void test_link__follows_a_person_to_a_new_id(void **state)
+static void test_link__follows_a_person_to_a_new_id(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     start(&fixture);
     assert_int_equal(log_in(&fixture, "id-1", "alice", "CN=Developers"), OK);
     assert_int_equal(check(&fixture, "id-1", true), OK);
@@ -221,12 +217,11 @@ static void test_link__follows_a_person_to_a_new_id(void **state)
     fixture_release(&fixture);
 }
 
-static void test_check__bars_who_is_gone_and_lets_them_return(void **state)
+static void test_check__bars_who_is_gone_and_lets_them_return(void **)
 {
     struct catalog_fixture fixture;
     uint64_t revision;
 
-    (void)state;
     start(&fixture);
     assert_int_equal(log_in(&fixture, "id-1", "alice", "CN=Developers"), OK);
     revision = revision_of(&fixture, "alice");
@@ -239,13 +234,12 @@ static void test_check__bars_who_is_gone_and_lets_them_return(void **state)
     fixture_release(&fixture);
 }
 
-static void test_provider__counts_no_more_when_it_is_lost(void **state)
+static void test_provider__counts_no_more_when_it_is_lost(void **)
 {
     struct catalog_fixture fixture;
     struct buffer command = fixture_command();
     struct command_id id;
 
-    (void)state;
     start(&fixture);
     id = fixture_id(&fixture);
     assert_int_equal(log_in(&fixture, "id-1", "alice", "CN=Developers"), OK);
@@ -255,12 +249,11 @@ static void test_provider__counts_no_more_when_it_is_lost(void **state)
     fixture_release(&fixture);
 }
 
-static void test_provider__stays_while_a_group_needs_it(void **state)
+static void test_provider__stays_while_a_group_needs_it(void **)
 {
     struct catalog_fixture fixture;
     enum error expected[] = {ERROR_CONFLICT, OK};
 
-    (void)state;
     start(&fixture);
     assert_int_equal(put_provider(&fixture, "corp", PROVIDER_ISSUER), ERROR_CONFLICT);
     for (size_t i = 0; i < 2; i++) {
@@ -276,13 +269,12 @@ static void test_provider__stays_while_a_group_needs_it(void **state)
     fixture_release(&fixture);
 }
 
-static void test_admin__of_external_is_not_the_last(void **state)
+static void test_admin__of_external_is_not_the_last(void **)
 {
     struct catalog_fixture fixture;
     struct buffer command = fixture_command();
     struct command_id id;
 
-    (void)state;
     start(&fixture);
     assert_int_equal(put_user(&fixture, "root", ACTION_ADMIN, true), OK);
     assert_int_equal(log_in(&fixture, "id-1", "alice", ""), OK);
@@ -323,12 +315,11 @@ static struct confirmation confirmation_with(struct catalog_fixture *fixture, co
     return confirmation;
 }
 
-static void test_confirmation__an_old_refusal_does_not_undo_a_login(void **state)
+static void test_confirmation__an_old_refusal_does_not_undo_a_login(void **)
 {
     struct catalog_fixture fixture;
     uint64_t old;
 
-    (void)state;
     start(&fixture);
     fixture_set_level(&fixture, LEVEL_7);
     assert_int_equal(log_in(&fixture, "id-1", "alice", "CN=Developers"), OK);
@@ -348,13 +339,12 @@ static void test_confirmation__an_old_refusal_does_not_undo_a_login(void **state
 }
 
 /* Whoever has that account is given every image. */
-static void test_login__gets_no_name_of_a_scanner_with_a_tool(void **state)
+static void test_login__gets_no_name_of_a_scanner_with_a_tool(void **)
 {
     struct buffer command = fixture_command(), patterns = fixture_command();
     struct catalog_fixture fixture;
     struct command_id id;
 
-    (void)state;
     start(&fixture);
     fixture_set_level(&fixture, LEVEL_7);
     id = fixture_id(&fixture);
@@ -414,7 +404,7 @@ static void start_with_issuer(struct catalog_fixture *fixture)
     assert_int_equal(map_group(fixture, "developers", "developers"), OK);
 }
 
-static void test_lapse__ends_an_account_that_has_no_other_login(void **state)
+static void test_lapse__ends_an_account_that_has_no_other_login(void **)
 {
     static const struct {
         enum provider_kind other; /* The kind of a second provider that knows the person. */
@@ -426,7 +416,6 @@ static void test_lapse__ends_an_account_that_has_no_other_login(void **state)
         {PROVIDER_DIRECTORY, .stays = true},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct buffer command = fixture_command();
         struct catalog_fixture fixture;
@@ -452,11 +441,10 @@ static void test_lapse__ends_an_account_that_has_no_other_login(void **state)
     }
 }
 
-static void test_lapse__takes_the_groups_from_an_account_that_stays(void **state)
+static void test_lapse__takes_the_groups_from_an_account_that_stays(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     start_with_issuer(&fixture);
     assert_int_equal(
         fixture_put_user(&fixture, &(struct user_record){.name = text_of("alice"),
@@ -472,11 +460,10 @@ static void test_lapse__takes_the_groups_from_an_account_that_stays(void **state
     fixture_end(&fixture);
 }
 
-static void test_delete__keeps_deny_rules_for_the_next_login(void **state)
+static void test_delete__keeps_deny_rules_for_the_next_login(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     start(&fixture);
     fixture_set_level(&fixture, LEVEL_9);
     assert_int_equal(log_in(&fixture, "id-1", "alice", "CN=Developers"), OK);
@@ -529,7 +516,7 @@ static void bar_alice(struct catalog_fixture *fixture, unsigned n)
     buffer_release(&rules);
 }
 
-static void test_delete__keeps_each_deny_rule_or_else_denies_everything(void **state)
+static void test_delete__keeps_each_deny_rule_or_else_denies_everything(void **)
 {
     static const struct {
         const char *name;
@@ -543,7 +530,6 @@ static void test_delete__keeps_each_deny_rule_or_else_denies_everything(void **s
         {"a user without a provider", LEVEL_9, 2, .is_local = true},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct catalog_fixture fixture;
         char last[24];
@@ -566,7 +552,7 @@ static void test_delete__keeps_each_deny_rule_or_else_denies_everything(void **s
     }
 }
 
-static void test_check__changes_each_person_of_its_list(void **state)
+static void test_check__changes_each_person_of_its_list(void **)
 {
     uint8_t developers[EXTERNAL_GROUP_SIZE];
     const struct bytes groups = bytes_of(developers, sizeof developers);
@@ -577,7 +563,6 @@ static void test_check__changes_each_person_of_its_list(void **state)
     };
     struct catalog_fixture fixture;
 
-    (void)state;
     start(&fixture);
     mapping_id(text_of("corp"), text_of("CN=Developers"), developers);
     assert_int_equal(log_in(&fixture, "id-1", "joins", ""), OK);
@@ -591,7 +576,7 @@ static void test_check__changes_each_person_of_its_list(void **state)
     fixture_end(&fixture);
 }
 
-static void test_confirmation__each_event_has_its_effect(void **state)
+static void test_confirmation__each_event_has_its_effect(void **)
 {
     /* Alice is a developer with a token that is not in doubt. The news has no groups. */
     static const struct {
@@ -608,7 +593,6 @@ static void test_confirmation__each_event_has_its_effect(void **state)
         {CONFIRMATION_LAPSED, "", .may_pull = false},
     };
 
-    (void)state;
     assert_int_equal(sizeof cases / sizeof cases[0], CONFIRMATION_EVENTS);
     for (size_t i = 0; i < CONFIRMATION_EVENTS; i++) {
         struct confirmation before, after;
@@ -629,7 +613,7 @@ static void test_confirmation__each_event_has_its_effect(void **state)
     }
 }
 
-static void test_confirmation__gives_the_groups_that_the_issuer_names(void **state)
+static void test_confirmation__gives_the_groups_that_the_issuer_names(void **)
 {
     uint8_t developers[EXTERNAL_GROUP_SIZE];
     const struct confirmation_news news = {.event = CONFIRMATION_GIVEN,
@@ -638,7 +622,6 @@ static void test_confirmation__gives_the_groups_that_the_issuer_names(void **sta
                                            .groups = bytes_of(developers, sizeof developers)};
     struct catalog_fixture fixture;
 
-    (void)state;
     start_with_issuer(&fixture);
     mapping_id(news.provider, text_of("developers"), developers);
     assert_int_equal(log_in(&fixture, "id-1", "alice", ""), OK);
@@ -659,12 +642,11 @@ static bool has_people(struct catalog_fixture *fixture, const char *provider, bo
 }
 
 /* A new provider of the same name may give the same ids to other people. */
-static void test_provider__takes_its_links_along_and_no_others(void **state)
+static void test_provider__takes_its_links_along_and_no_others(void **)
 {
     const struct bytes bob = text_of("bob"), other = text_of("other");
     struct catalog_fixture fixture;
 
-    (void)state;
     start(&fixture);
     assert_int_equal(put_provider(&fixture, "other", PROVIDER_ISSUER), OK);
     assert_int_equal(log_in(&fixture, "id-1", "alice", ""), OK);
@@ -700,12 +682,11 @@ static void store_keys(struct catalog_fixture *fixture, uint64_t revision, const
         RUN_AS_ADMIN(fixture, command_provider_keys, text_of("corp"), revision, text_of(keys)), OK);
 }
 
-static void test_provider__takes_only_keys_that_were_fetched_with_its_settings(void **state)
+static void test_provider__takes_only_keys_that_were_fetched_with_its_settings(void **)
 {
     struct catalog_fixture fixture;
     uint64_t old;
 
-    (void)state;
     start_with_issuer(&fixture);
     old = expect_keys(&fixture, "");
     store_keys(&fixture, old, "first");
@@ -744,7 +725,7 @@ static void expect_blocked(struct catalog_fixture *fixture, struct bytes key_has
     free(groups.more);
 }
 
-static void test_check__who_is_gone_at_one_of_two_providers_has_no_way_in(void **state)
+static void test_check__who_is_gone_at_one_of_two_providers_has_no_way_in(void **)
 {
     static const char *const providers[] = {"corp", "other"};
     const struct login_key key = {.owner = text_of("alice"),
@@ -756,7 +737,6 @@ static void test_check__who_is_gone_at_one_of_two_providers_has_no_way_in(void *
                                        .groups = bytes_of(developers, sizeof developers)};
     struct catalog_fixture fixture;
 
-    (void)state;
     start(&fixture);
     mapping_id(text_of("corp"), text_of("CN=Developers"), developers);
     assert_int_equal(put_provider(&fixture, "other", PROVIDER_DIRECTORY), OK);
@@ -777,14 +757,13 @@ static void test_check__who_is_gone_at_one_of_two_providers_has_no_way_in(void *
     fixture_end(&fixture);
 }
 
-static void test_mapping__does_not_pass_to_a_new_group_of_the_same_name(void **state)
+static void test_mapping__does_not_pass_to_a_new_group_of_the_same_name(void **)
 {
     const struct group_record successor = {.name = text_of("developers"),
                                            .grants = BYTES_LITERAL("\x91\x92\xa2**\x01"),
                                            .members = BYTES_LITERAL("\x90")};
     struct catalog_fixture fixture;
 
-    (void)state;
     start(&fixture);
     assert_int_equal(log_in(&fixture, "id-1", "alice", "CN=Developers"), OK);
     assert_int_equal(RUN_AS_ADMIN(&fixture, command_group_put, &successor), OK);

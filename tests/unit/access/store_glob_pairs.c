@@ -19,12 +19,11 @@ static struct bytes text_at(unsigned number, unsigned n_letters, char out[8])
     return bytes_of(out, size);
 }
 
-static void test_pairs__agree_with_the_names_that_match(void **state)
+static void test_pairs__agree_with_the_names_that_match(void **)
 {
     static uint64_t matches[N_GLOBS][N_WORDS]; /* A bit for each name. */
     char a[8], b[8];
 
-    (void)state;
     for (unsigned i = 0; i < N_GLOBS * N_NAMES; i++) {
         unsigned glob = i / N_NAMES, name = i % N_NAMES;
 
@@ -46,14 +45,13 @@ static void test_pairs__agree_with_the_names_that_match(void **state)
     }
 }
 
-static void test_covers__takes_the_usual_grants(void **state)
+static void test_covers__takes_the_usual_grants(void **)
 {
     static const char *const pairs[][2] = {{"**", "*/shop/**"},
                                            {"*/shop/**", "prod/shop/*"},
                                            {"team/**", "team/prod/web-*"},
                                            {"*/shop/*", "prod/shop/web"}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
         struct bytes outer = bytes_of_string(pairs[i][0]), inner = bytes_of_string(pairs[i][1]);
 

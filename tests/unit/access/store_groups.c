@@ -101,11 +101,10 @@ static void end(struct catalog_fixture *fixture)
 #define MEMBERS(...) ((const char *const[]){__VA_ARGS__ __VA_OPT__(, ) NULL})
 #define PUSH         (ACTION_PUSH | ACTIONS_PUSH | ACTION_LEASE)
 
-static void test_groups__members_have_their_grants(void **state)
+static void test_groups__members_have_their_grants(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_3);
     assert_int_equal(put_user(&fixture, "ann", &(struct test_grant){"dev/**", ACTION_PULL}, 1), OK);
@@ -133,11 +132,10 @@ static void test_groups__members_have_their_grants(void **state)
 }
 
 /* Somebody new with an old name is in none of its groups. */
-static void test_groups__a_removed_user_leaves_them(void **state)
+static void test_groups__a_removed_user_leaves_them(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_3);
     assert_int_equal(put_user(&fixture, "ann", NULL, 0), OK);
@@ -150,12 +148,11 @@ static void test_groups__a_removed_user_leaves_them(void **state)
     end(&fixture);
 }
 
-static void test_groups__contain_neither_themselves_nor_too_many(void **state)
+static void test_groups__contain_neither_themselves_nor_too_many(void **)
 {
     struct catalog_fixture fixture;
     char name[16], member[16];
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_3);
     assert_int_equal(put_user(&fixture, "ann", NULL, 0), OK);
@@ -176,12 +173,11 @@ static void test_groups__contain_neither_themselves_nor_too_many(void **state)
     end(&fixture);
 }
 
-static void test_groups__one_member_is_not_in_too_many(void **state)
+static void test_groups__one_member_is_not_in_too_many(void **)
 {
     struct catalog_fixture fixture;
     char name[16];
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_3);
     assert_int_equal(put_user(&fixture, "ann", NULL, 0), OK);
@@ -197,13 +193,12 @@ static void test_groups__one_member_is_not_in_too_many(void **state)
 
 #define NESTED 20
 
-static void test_groups__contain_groups_only_so_often(void **state)
+static void test_groups__contain_groups_only_so_often(void **)
 {
     struct catalog_fixture fixture;
     char names[NESTED][24], name[16];
     const char *members[NESTED + 1] = {NULL};
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_3);
     for (unsigned i = 0; i < NESTED; i++) {
@@ -225,7 +220,7 @@ static void test_groups__contain_groups_only_so_often(void **state)
     end(&fixture);
 }
 
-static void test_rights__deny_takes_away_what_others_grant(void **state)
+static void test_rights__deny_takes_away_what_others_grant(void **)
 {
     static const struct test_grant ann[] = {{"dev/**", ACTION_PULL | ACTION_PUSH},
                                             {"dev/secret/**", ACTION_PUSH | GRANT_DENIES},
@@ -234,7 +229,6 @@ static void test_rights__deny_takes_away_what_others_grant(void **state)
                                              {"**", ACTION_PULL | GRANT_DENIES}};
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_3);
     assert_int_equal(put_user(&fixture, "ann", ann, 3), OK);
@@ -248,11 +242,10 @@ static void test_rights__deny_takes_away_what_others_grant(void **state)
     end(&fixture);
 }
 
-static void test_rights__anonymous_callers_only_pull_and_everybody_may(void **state)
+static void test_rights__anonymous_callers_only_pull_and_everybody_may(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_3);
     assert_int_equal(put_user(&fixture, "ann", NULL, 0), OK);
@@ -268,13 +261,12 @@ static void test_rights__anonymous_callers_only_pull_and_everybody_may(void **st
 }
 
 /* "*" matches the cluster's empty name: so it was, and stays for those who had it. */
-static void test_rights__lease_waits_for_its_level(void **state)
+static void test_rights__lease_waits_for_its_level(void **)
 {
     static const struct test_grant lease = {"prod/**", ACTION_LEASE};
     static const char *const nobody[] = {NULL};
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_6);
     assert_int_equal(put_user(&fixture, "job", &lease, 1), ERROR_INVALID);
@@ -285,13 +277,12 @@ static void test_rights__lease_waits_for_its_level(void **state)
     fixture_release(&fixture);
 }
 
-static void test_rights__a_new_admin_of_one_level_is_none_of_the_cluster(void **state)
+static void test_rights__a_new_admin_of_one_level_is_none_of_the_cluster(void **)
 {
     static const struct test_grant star = {"*", ACTION_ADMIN};
     static const struct test_grant both[] = {{"*", ACTION_ADMIN}, {"dev/a", ACTION_PULL}};
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(put_user(&fixture, "old", &star, 1), OK);
     assert_int_equal(put_user(&fixture, "new", &(struct test_grant){"dev/a", ACTION_ADD}, 1),
@@ -314,9 +305,8 @@ static void test_rights__a_new_admin_of_one_level_is_none_of_the_cluster(void **
     end(&fixture);
 }
 
-static void test_rights__a_list_is_valid_only_as_a_whole(void **state)
+static void test_rights__a_list_is_valid_only_as_a_whole(void **)
 {
-    (void)state;
     assert_true(rights_are_valid(BYTES_LITERAL("\x90")));
     assert_true(rights_are_valid(BYTES_LITERAL("\x91\x92\xa1x\x01")));
     assert_false(rights_are_valid(BYTES_NONE));
@@ -325,12 +315,11 @@ static void test_rights__a_list_is_valid_only_as_a_whole(void **state)
     assert_false(rights_are_valid(BYTES_LITERAL("\x91\x92\xa1x\xcd\x20\x01"))); /* Unknown bit. */
 }
 
-static void test_names__many_stay_distinct_and_in_order(void **state)
+static void test_names__many_stay_distinct_and_in_order(void **)
 {
     static char texts[1100][8];
     struct names names = {.n = 0};
 
-    (void)state;
     for (size_t i = 0; i < 1100; i++) {
         snprintf(texts[i], sizeof texts[i], "g%zu", i);
         names_add(&names, bytes_of_string(texts[i]));
@@ -343,11 +332,10 @@ static void test_names__many_stay_distinct_and_in_order(void **state)
     free(names.more);
 }
 
-static void test_groups__who_leaves_one_stays_in_the_others(void **state)
+static void test_groups__who_leaves_one_stays_in_the_others(void **)
 {
     static const char *const groups[] = {"first", "last"};
 
-    (void)state;
     for (size_t left = 0; left < 2; left++) {
         struct catalog_fixture fixture;
         struct catalog_txn txn;
@@ -371,11 +359,10 @@ static void test_groups__who_leaves_one_stays_in_the_others(void **state)
     }
 }
 
-static void test_groups__have_their_own_rights_and_those_of_outer_groups(void **state)
+static void test_groups__have_their_own_rights_and_those_of_outer_groups(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_3);
     assert_int_equal(put_group(&fixture, "web", "dev/web", ACTION_PULL, MEMBERS()), OK);
@@ -387,9 +374,8 @@ static void test_groups__have_their_own_rights_and_those_of_outer_groups(void **
     end(&fixture);
 }
 
-static void inspect_nothing(struct catalog_txn *txn, json_t *difference)
+static void inspect_nothing(struct catalog_txn *, json_t *difference)
 {
-    (void)txn;
     (void)difference;
 }
 
@@ -414,7 +400,7 @@ static void expect_warning(struct catalog_fixture *fixture, const char *glob)
     buffer_release(&next_command.bytes);
 }
 
-static void test_groups__a_dry_run_warns_if_somebody_escapes_a_deny_rule(void **state)
+static void test_groups__a_dry_run_warns_if_somebody_escapes_a_deny_rule(void **)
 {
     const struct test_grant rule = {"secret/*", ACTION_PULL | GRANT_DENIES};
     const struct bytes admin = text_of("admin");
@@ -422,7 +408,6 @@ static void test_groups__a_dry_run_warns_if_somebody_escapes_a_deny_rule(void **
     struct group_record group = {.name = text_of("barred"), .grants = buffer_view(&grants)};
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_9);
     assert_true(put_user(&fixture, "x", NULL, 0) == OK && put_user(&fixture, "y", NULL, 0) == OK &&
@@ -446,12 +431,11 @@ static void test_groups__a_dry_run_warns_if_somebody_escapes_a_deny_rule(void **
 }
 
 /* The sizes and actions are those at which the encoding changes. */
-static void test_rights__only_a_whole_grant_is_read(void **state)
+static void test_rights__only_a_whole_grant_is_read(void **)
 {
     static const size_t sizes[] = {2, 31, 32, NAME_MAX_SIZE, NAME_MAX_SIZE + 1};
     static const unsigned actions[] = {ACTION_DELETE, ACTION_ATTACH, ACTION_PROMOTE | ACTION_PULL};
 
-    (void)state;
     for (size_t i = 0; i < 5 * 3; i++) {
         char glob[NAME_MAX_SIZE + 2] = "";
         const struct test_grant two[] = {{glob, actions[i % 3]}, {"dev/web", ACTION_PULL}};

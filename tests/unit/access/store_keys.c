@@ -99,11 +99,10 @@ static void end(struct catalog_fixture *fixture)
     fixture_release(fixture);
 }
 
-static void test_key__has_an_owner_a_name_and_an_end(void **state)
+static void test_key__has_an_owner_a_name_and_an_end(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     start(&fixture);
     assert_int_equal(put_key(&fixture, "bob", "laptop", 1, HOUR), ERROR_NOT_FOUND);
     assert_int_equal(put_key(&fixture, "ann", "", 1, HOUR), ERROR_INVALID);
@@ -121,11 +120,10 @@ static void test_key__has_an_owner_a_name_and_an_end(void **state)
     end(&fixture);
 }
 
-static void test_key__is_not_another_owners(void **state)
+static void test_key__is_not_another_owners(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     start(&fixture);
     assert_int_equal(put_key(&fixture, "ann@b", "x", 1, HOUR), OK);
     assert_int_equal(put_key(&fixture, "ann", "x", 2, HOUR), OK);
@@ -137,13 +135,12 @@ static void test_key__is_not_another_owners(void **state)
     end(&fixture);
 }
 
-static void test_key__ends_with_password_and_account(void **state)
+static void test_key__ends_with_password_and_account(void **)
 {
     struct catalog_fixture fixture;
     struct buffer command;
     struct command_id id;
 
-    (void)state;
     start(&fixture);
     assert_int_equal(put_key(&fixture, "ann", "laptop", 1, HOUR), OK);
     assert_int_equal(put_user(&fixture, "ann", 1), OK); /* Other grants, the same password. */
@@ -181,9 +178,8 @@ static void expect_room_after(unsigned level, uint64_t pause_ms)
     end(&fixture);
 }
 
-static void test_key__ended_ones_make_room(void **state)
+static void test_key__ended_ones_make_room(void **)
 {
-    (void)state;
     expect_room_after(LEVEL_4, 2 * HOUR);
     /* After such a jump of the clocks, expired keys are kept unless their room is needed. */
     expect_room_after(LEVEL_9, 48 * HOUR);

@@ -96,11 +96,10 @@ static void end(struct catalog_fixture *fixture)
     fixture_release(fixture);
 }
 
-static void test_robot__takes_a_person_and_a_free_name(void **state)
+static void test_robot__takes_a_person_and_a_free_name(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     start(&fixture);
     assert_int_equal(put_robot(&fixture, "ci", "", 1), ERROR_INVALID);
     assert_int_equal(put_robot(&fixture, "ci", "nobody", 1), ERROR_INVALID);
@@ -115,12 +114,11 @@ static void test_robot__takes_a_person_and_a_free_name(void **state)
     end(&fixture);
 }
 
-static void test_robot__keys_overlap(void **state)
+static void test_robot__keys_overlap(void **)
 {
     struct catalog_fixture fixture;
     uint8_t i;
 
-    (void)state;
     start(&fixture);
     assert_int_equal(put_robot(&fixture, "ci", "ann", 1), OK);
     assert_true(life_of(&fixture, 1) == DAY);
@@ -138,12 +136,11 @@ static void test_robot__keys_overlap(void **state)
     end(&fixture);
 }
 
-static void test_robot__keys_go_with_it(void **state)
+static void test_robot__keys_go_with_it(void **)
 {
     struct catalog_fixture fixture;
     struct catalog_txn txn;
 
-    (void)state;
     start(&fixture);
     assert_int_equal(put_robot(&fixture, "ci", "ann", 1), OK);
     assert_int_equal(rotate(&fixture, "ci", 2, DAY), OK);
@@ -158,11 +155,10 @@ static void test_robot__keys_go_with_it(void **state)
     end(&fixture);
 }
 
-static void test_robot__needs_its_level(void **state)
+static void test_robot__needs_its_level(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(put_user(&fixture, "ann", ""), OK);
     assert_int_equal(put_robot(&fixture, "ci", "ann", 1), ERROR_UNSUPPORTED);
@@ -179,11 +175,10 @@ static void rotate_with_life(struct catalog_fixture *fixture, uint8_t key, uint6
                      OK);
 }
 
-static void test_robot__an_overlap_shortens_each_key_and_prolongs_none(void **state)
+static void test_robot__an_overlap_shortens_each_key_and_prolongs_none(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     start(&fixture);
     assert_int_equal(put_robot(&fixture, "ci", "ann", 1), OK);
     rotate_with_life(&fixture, 2, 9 * DAY, 9 * DAY);
@@ -193,11 +188,10 @@ static void test_robot__an_overlap_shortens_each_key_and_prolongs_none(void **st
     end(&fixture);
 }
 
-static void test_robot__the_key_that_ended_first_makes_room(void **state)
+static void test_robot__the_key_that_ended_first_makes_room(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     start(&fixture);
     assert_int_equal(put_robot(&fixture, "ci", "ann", 1), OK);
     for (uint8_t key = 2; key <= ROBOT_KEYS_MAX; key++) {

@@ -88,11 +88,10 @@ static void start(struct catalog_fixture *fixture)
     assert_int_equal(put_provider(fixture, "corp", PROVIDER_DIRECTORY), OK);
 }
 
-static void test_trust__takes_a_free_name_and_an_issuer(void **state)
+static void test_trust__takes_a_free_name_and_an_issuer(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     start(&fixture);
     assert_int_equal(put_rule(&fixture, "ci", "gitlab", "{1}"), ERROR_NOT_FOUND);
     assert_int_equal(put_rule(&fixture, "ci", "corp", "{1}"), ERROR_NOT_FOUND);
@@ -106,11 +105,10 @@ static void test_trust__takes_a_free_name_and_an_issuer(void **state)
     fixture_release(&fixture);
 }
 
-static void test_trust__ends_with_its_user_and_holds_its_issuer(void **state)
+static void test_trust__ends_with_its_user_and_holds_its_issuer(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     start(&fixture);
     assert_int_equal(put_rule(&fixture, "ci", "github", "{1}"), OK);
     assert_int_equal(put_rule(&fixture, "cd", "github", "{1}"), OK);

@@ -293,9 +293,8 @@ static void step(struct family *family)
     }
 }
 
-static void test_choice__families_share_a_place(void **state)
+static void test_choice__families_share_a_place(void **)
 {
-    (void)state;
     for (unsigned seed = 0; seed < SEEDS; seed++) {
         struct family *family = calloc(1, sizeof *family);
 

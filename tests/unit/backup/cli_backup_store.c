@@ -28,11 +28,9 @@ struct place {
     struct reason why;
 };
 
-static int remove_entry(const char *path, const struct stat *status, int flag, struct FTW *walk)
+static int remove_entry(const char *path, const struct stat *, int flag, struct FTW *)
 {
-    (void)status;
     (void)flag;
-    (void)walk;
     return remove(path);
 }
 
@@ -151,7 +149,7 @@ static void test_backup_store__is_for_one_writer_and_its_own_files(void **state)
 
 /* --- names ------------------------------------------------------------------------------------ */
 
-static void test_content_path__goes_both_ways(void **state)
+static void test_content_path__goes_both_ways(void **)
 {
     static const char *const others[] = {
         "blobs/sha256/ab/abcd", "moments/x", "blobs/",
@@ -160,7 +158,6 @@ static void test_content_path__goes_both_ways(void **state)
     struct digest digest, found;
     char path[BACKUP_STORE_PATH_MAX];
 
-    (void)state;
     for (int algorithm = DIGEST_SHA256; algorithm <= DIGEST_SHA512; algorithm++) {
         digest_of((enum digest_algorithm)algorithm, BYTES_LITERAL("x"), &digest);
         content_path(&digest, path);
@@ -266,12 +263,11 @@ static enum error work(void *data, size_t i, struct reason *why)
     return OK;
 }
 
-static void test_parallel__does_all_or_says_what_failed(void **state)
+static void test_parallel__does_all_or_says_what_failed(void **)
 {
     struct reason why = {""};
     size_t none = 1000, bad = 10;
 
-    (void)state;
     atomic_store(&n_done, 0);
     assert_int_equal(parallel_run(0, work, &none, &why), OK);
     assert_int_equal(parallel_run(100, work, &none, &why), OK);
@@ -280,23 +276,21 @@ static void test_parallel__does_all_or_says_what_failed(void **state)
     assert_string_equal(why.text, "10 is bad");
 }
 
-static enum error work_in_turn(void *data, size_t i, struct reason *why)
+static enum error work_in_turn(void *data, size_t i, struct reason *)
 {
     const size_t *bad = data;
     enum error error;
 
-    (void)why;
     uv_sleep(i % 10 == 0 ? 2 : 0);
     error = i == *bad ? ERROR_IO : parallel_await_turn();
     return error == OK && atomic_fetch_add(&n_done, 1) != i ? ERROR_RANGE : error;
 }
 
-static void test_parallel__turns_are_in_order_and_end_at_a_failure(void **state)
+static void test_parallel__turns_are_in_order_and_end_at_a_failure(void **)
 {
     struct reason why = {""};
     size_t bad = 50;
 
-    (void)state;
     atomic_store(&n_done, 0);
     assert_int_equal(parallel_run(100, work_in_turn, &bad, &why), ERROR_IO);
     assert_int_equal(atomic_load(&n_done), 50);

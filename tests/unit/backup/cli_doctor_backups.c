@@ -17,7 +17,7 @@ static json_t *days_ago(int days)
     return json_of_time(days == NEVER ? 0 : NOW_MS - (uint64_t)days * DAY_MS);
 }
 
-static void test_backups_find__follows_the_alerts(void **state)
+static void test_backups_find__follows_the_alerts(void **)
 {
     static const struct {
         int complete, partial; /* Their ages in days. */
@@ -38,7 +38,6 @@ static void test_backups_find__follows_the_alerts(void **state)
     };
     static struct findings found;
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         json_t *cluster = json_pack("{s:o}", "last_backup", days_ago(cases[i].complete));
 

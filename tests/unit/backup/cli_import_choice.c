@@ -14,7 +14,7 @@
 #define HEX    "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 #define DIGEST "sha256:" HEX
 
-static void test_only__tags_and_digests(void **state)
+static void test_only__tags_and_digests(void **)
 {
     static const struct {
         const char *only, *repository, *tag;
@@ -35,7 +35,6 @@ static void test_only__tags_and_digests(void **state)
     struct names names;
     struct reason why;
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct cli_list only = {{rows[i].only}, 1};
 
@@ -52,7 +51,7 @@ static void test_only__tags_and_digests(void **state)
 }
 
 /* However a reference is written, and whatever stands around it, it is the same image. */
-static void test_pinned__all_spellings(void **state)
+static void test_pinned__all_spellings(void **)
 {
     static const char *const hosts[] = {"", "old.example/", "localhost/", "old:5000/",
                                         "docker-pullable://old.example:5000/"};
@@ -62,7 +61,6 @@ static void test_pinned__all_spellings(void **state)
     struct pinned pinned;
     struct reason why;
 
-    (void)state;
     for (size_t i = 0; i < 5 * 2 * 4; i++) {
         const char *gap = gaps[i / 10];
 
@@ -78,14 +76,13 @@ static void test_pinned__all_spellings(void **state)
     }
 }
 
-static void test_pinned__what_is_no_reference(void **state)
+static void test_pinned__what_is_no_reference(void **)
 {
     static const char *const texts[] = {"",         "# nothing",         "app:1.0",
                                         "@" DIGEST, "../app/..@" DIGEST, "a@" DIGEST " b@sha256:1"};
     struct pinned pinned;
     struct reason why;
 
-    (void)state;
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         assert_int_equal(pinned_parse(bytes_of_string(texts[i]), &pinned, &why), ERROR_INVALID);
         assert_int_equal(pinned.n, 0);

@@ -43,11 +43,10 @@ struct text_stream {
 };
 
 static enum error read_text(struct source_stream *base, void *data, size_t size, size_t *n,
-                            struct reason *why)
+                            struct reason *)
 {
     struct text_stream *stream = container_of(base, struct text_stream, stream);
 
-    (void)why;
     *n = size < 7 ? size : 7; /* In small pieces. */
     *n = *n < stream->rest.size ? *n : stream->rest.size;
     memcpy(data, stream->rest.data, *n);
@@ -233,13 +232,12 @@ static void see_layout(const struct made *made, size_t image, size_t signature)
     buffer_release(&seen);
 }
 
-static void test_layout_open__reads_archives_and_directories(void **state)
+static void test_layout_open__reads_archives_and_directories(void **)
 {
     char text[DIGEST_TEXT_MAX];
     struct made made;
     size_t image, signature;
 
-    (void)state;
     begin(&made);
     image = add_image(&made, "dev/web:1.0", "layer", -1);
     signature = add_image(&made, "dev/web@", "signed", (int)image);
@@ -257,11 +255,10 @@ static void test_layout_open__reads_archives_and_directories(void **state)
     end(&made);
 }
 
-static void test_layout_open__calls_an_only_image_latest(void **state)
+static void test_layout_open__calls_an_only_image_latest(void **)
 {
     const char *const names[] = {NULL, "2.0"}, *const tags[] = {"latest", "2.0"};
 
-    (void)state;
     for (size_t i = 0; i < 2; i++) {
         struct source_options given = {.location = NULL};
         struct source *source;
@@ -282,14 +279,13 @@ static void test_layout_open__calls_an_only_image_latest(void **state)
     }
 }
 
-static void test_layout_open__leaves_what_is_no_layout_to_others(void **state)
+static void test_layout_open__leaves_what_is_no_layout_to_others(void **)
 {
     const struct source_options nothing = {.location = "/nonexistent"},
                                 other = {.location = "/tmp"};
     struct source *source;
     struct reason why = {""};
 
-    (void)state;
     assert_int_equal(layout_open(&nothing, &source, &why), ERROR_UNSUPPORTED);
     assert_int_equal(layout_open(&other, &source, &why), ERROR_UNSUPPORTED);
     assert_string_equal(why.text, "");
@@ -298,7 +294,7 @@ static void test_layout_open__leaves_what_is_no_layout_to_others(void **state)
 /* --- checks ----------------------------------------------------------------------------------- */
 
 /* One byte of a blob is another: the file is as long as before. */
-static void test_layout_check__finds_a_changed_byte(void **state)
+static void test_layout_check__finds_a_changed_byte(void **)
 {
     struct reason why = {""};
     struct made made;
@@ -307,7 +303,6 @@ static void test_layout_check__finds_a_changed_byte(void **state)
     int descriptor;
     char *at;
 
-    (void)state;
     begin(&made);
     add_image(&made, "dev/web:1.0", "layer", -1);
     write_layout(&made);
@@ -323,14 +318,13 @@ static void test_layout_check__finds_a_changed_byte(void **state)
     end(&made);
 }
 
-static void test_layout_check__knows_what_was_left_out(void **state)
+static void test_layout_check__knows_what_was_left_out(void **)
 {
     struct reason why = {""};
     struct made made;
     char text[DIGEST_TEXT_MAX];
     struct digest layer;
 
-    (void)state;
     begin(&made);
     add_image(&made, "dev/web:1.0", "layer", -1);
     layer = made.digests[1];
@@ -379,7 +373,7 @@ static void sign_list(struct made *made, const uint8_t *private_key, const uint8
     buffer_release(&text);
 }
 
-static void test_layout_check__wants_the_signature_of_a_known_key(void **state)
+static void test_layout_check__wants_the_signature_of_a_known_key(void **)
 {
     uint8_t private_key[SIGNATURE_KEY_SIZE], key[SIGNATURE_KEY_SIZE], other[SIGNATURE_KEY_SIZE];
     struct reason why = {""};
@@ -388,7 +382,6 @@ static void test_layout_check__wants_the_signature_of_a_known_key(void **state)
     size_t image;
     FILE *file;
 
-    (void)state;
     begin(&made);
     signature_make_key(private_key, other);
     signature_make_key(private_key, key);
@@ -428,7 +421,7 @@ static void test_layout_check__wants_the_signature_of_a_known_key(void **state)
     end(&made);
 }
 
-static void test_signed_key_parse__takes_pem_and_hex(void **state)
+static void test_signed_key_parse__takes_pem_and_hex(void **)
 {
     static const char pem[] = "-----BEGIN PUBLIC KEY-----\n"
                               "MCowBQYDK2VwAyEAAQIDBAUGBwgJCgsMDQ4PEBESExQVFhcYGRobHB0eHyA=\n"
@@ -437,7 +430,6 @@ static void test_signed_key_parse__takes_pem_and_hex(void **state)
     struct signed_key a, b;
     struct reason why = {""};
 
-    (void)state;
     assert_int_equal(signed_key_parse(BYTES_LITERAL(pem), &a, &why), OK);
     assert_int_equal(signed_key_parse(BYTES_LITERAL(hex), &b, &why), OK);
     assert_memory_equal(a.bytes, b.bytes, sizeof a.bytes);
@@ -448,7 +440,7 @@ static void test_signed_key_parse__takes_pem_and_hex(void **state)
 
 /* --- writing ---------------------------------------------------------------------------------- */
 
-static void test_layout_writer__goes_on_where_it_stopped(void **state)
+static void test_layout_writer__goes_on_where_it_stopped(void **)
 {
     struct layout_writer *writer, *second;
     struct reason why = {""};
@@ -456,7 +448,6 @@ static void test_layout_writer__goes_on_where_it_stopped(void **state)
     char part[PATH_SIZE + 8];
     struct stat status;
 
-    (void)state;
     begin(&made);
     add_image(&made, "dev/web:1.0", "layer", -1);
     snprintf(part, sizeof part, "%s.part", made.path);
@@ -485,14 +476,13 @@ static void test_layout_writer__goes_on_where_it_stopped(void **state)
 }
 
 /* What another export began here does not get into this one. */
-static void test_layout_writer__drops_what_is_not_wanted(void **state)
+static void test_layout_writer__drops_what_is_not_wanted(void **)
 {
     struct digest_set fewer = {.n = 0};
     struct layout_writer *writer;
     struct reason why = {""};
     struct made made;
 
-    (void)state;
     begin(&made);
     add_image(&made, "dev/web:1.0", "layer", -1);
     digest_set_add(&fewer, &made.digests[0]);
@@ -508,7 +498,7 @@ static void test_layout_writer__drops_what_is_not_wanted(void **state)
     end(&made);
 }
 
-static void test_layout_writer__keeps_away_from_foreign_directories(void **state)
+static void test_layout_writer__keeps_away_from_foreign_directories(void **)
 {
     struct layout_writer *writer;
     struct reason why = {""};
@@ -516,7 +506,6 @@ static void test_layout_writer__keeps_away_from_foreign_directories(void **state
     char file[PATH_SIZE];
     int descriptor;
 
-    (void)state;
     begin(&made);
     snprintf(file, sizeof file, "%s/photo", made.directory);
     descriptor = open(file, O_CREAT | O_WRONLY | O_CLOEXEC, 0600);
@@ -526,7 +515,7 @@ static void test_layout_writer__keeps_away_from_foreign_directories(void **state
     end(&made);
 }
 
-static void test_layout_open__refuses_an_index_without_end(void **state)
+static void test_layout_open__refuses_an_index_without_end(void **)
 {
     struct source_options given = {.location = NULL};
     struct source *source;
@@ -535,7 +524,6 @@ static void test_layout_open__refuses_an_index_without_end(void **state)
     struct made made;
     int file;
 
-    (void)state;
     begin(&made);
     snprintf(path, sizeof path, "%s/index.json", made.directory);
     file = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);

@@ -7,9 +7,8 @@
 /* Only a literal loopback address counts as local, so this name stands for another machine. */
 #define REMOTE_PEER "localhost:5200"
 
-static void test_place__a_joining_node_gets_an_address_unless_it_has_one(void **state)
+static void test_place__a_joining_node_gets_an_address_unless_it_has_one(void **)
 {
-    (void)state;
     for (unsigned options = 0; options < 64; options++) {
         const struct cli_place given = {
             .address = (options & 1) != 0 ? "192.0.2.1" : NULL,
@@ -33,20 +32,19 @@ static void test_place__a_joining_node_gets_an_address_unless_it_has_one(void **
     }
 }
 
-static void test_place__a_wildcard_is_not_an_address(void **state)
+static void test_place__a_wildcard_is_not_an_address(void **)
 {
     struct cli_place place = {
         .listen = "0.0.0.0:6000", .raft_listen = "0.0.0.0:6100", .data_listen = "[::]:6200"};
     char host[HOST_MAX];
     struct reason why;
 
-    (void)state;
     assert_int_equal(cli_place_towards(&place, REMOTE_PEER, host, &why), OK);
     assert_ptr_equal(place.address, host);
     assert_null(place.advertise);
 }
 
-static void test_place__the_cluster_ports_cover_the_address(void **state)
+static void test_place__the_cluster_ports_cover_the_address(void **)
 {
     static const struct {
         const char *address, *listen, *raft_listen;
@@ -59,7 +57,6 @@ static void test_place__the_cluster_ports_cover_the_address(void **state)
         {"[2001:db8::1]", "0.0.0.0:6000", "[::]:5100"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         const struct cli_place place = {.data_dir = "data",
                                         .name = "n",

@@ -80,14 +80,13 @@ static enum error unpack(struct bytes packed, struct bytes plain, struct reason 
 }
 
 /* For sizes around those of the pieces, in one part and in two. */
-static void test_spool_archive__gives_back_what_was_compressed(void **state)
+static void test_spool_archive__gives_back_what_was_compressed(void **)
 {
     static const size_t sizes[] = {TAR_BLOCK, PIECE_SIZE - 1, PIECE_SIZE, PIECE_SIZE + 1,
                                    3 * PIECE_SIZE};
     struct buffer plain, packed;
     struct reason why = {""};
 
-    (void)state;
     buffer_init(&packed, BUFFER_LIMIT);
     for (size_t i = 0; i < 8 * sizeof sizes / sizeof sizes[0]; i++) {
         size_t size = sizes[i / 8], first = (i & 1) != 0 ? 100 : size;
@@ -105,12 +104,11 @@ static void test_spool_archive__gives_back_what_was_compressed(void **state)
     buffer_release(&packed);
 }
 
-static void test_spool_archive__finds_every_cut(void **state)
+static void test_spool_archive__finds_every_cut(void **)
 {
     struct buffer plain, packed;
     struct reason why = {""};
 
-    (void)state;
     make_plain(&plain, 4 * TAR_BLOCK, false);
     for (size_t i = 0; i < 2; i++) {
         buffer_init(&packed, BUFFER_LIMIT);
@@ -127,13 +125,12 @@ static void test_spool_archive__finds_every_cut(void **state)
     buffer_release(&plain);
 }
 
-static void test_spool_archive__skips_zeros_after_gzip(void **state)
+static void test_spool_archive__skips_zeros_after_gzip(void **)
 {
     static const uint8_t zeros[100];
     struct buffer plain, packed;
     struct reason why = {""};
 
-    (void)state;
     make_plain(&plain, 4 * TAR_BLOCK, true);
     buffer_init(&packed, BUFFER_LIMIT);
     pack_gzip(&packed, buffer_view(&plain));
@@ -143,14 +140,13 @@ static void test_spool_archive__skips_zeros_after_gzip(void **state)
     buffer_release(&plain);
 }
 
-static void test_spool_archive__names_what_it_does_not_read(void **state)
+static void test_spool_archive__names_what_it_does_not_read(void **)
 {
     static const char *const cases[][2] = {
         {"\xfd\x37\x7a\x58\x5a", "`xz -dc"}, {"BZh91AY", "`bzip2 -dc"}, {"", "empty"}};
     struct buffer plain, packed;
     struct reason why = {""};
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         assert_int_equal(unpack(bytes_of_string(cases[i][0]), BYTES_NONE, &why), ERROR_UNSUPPORTED);
         assert_non_null(strstr(why.text, cases[i][1]));

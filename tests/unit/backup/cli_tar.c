@@ -53,9 +53,8 @@ static void change(struct archive *archive, size_t header, size_t at, const char
     memcpy(block + 148, digits, 7);
 }
 
-static enum error see(void *data, const struct tar_entry *entry, struct reason *why)
+static enum error see(void *data, const struct tar_entry *entry, struct reason *)
 {
-    (void)why;
     buffer_print(data, "%s %d %" PRIu64 " %" PRIu64 "\n", entry->path, (int)entry->kind,
                  entry->offset, entry->size);
     return OK;
@@ -85,11 +84,10 @@ static enum error read_all(struct archive *archive)
     "blobs/sha512/0123456789012345678901234567890123456789012345678901234567890123456789"          \
     "0123456789012345678901234567890123456789012345678901234567"
 
-static void test_tar_read__finds_what_tar_header_wrote(void **state)
+static void test_tar_read__finds_what_tar_header_wrote(void **)
 {
     struct archive archive;
 
-    (void)state;
     begin(&archive);
     add_file(&archive, "oci-layout", "{}");
     add_file(&archive, "empty", "");
@@ -102,14 +100,13 @@ static void test_tar_read__finds_what_tar_header_wrote(void **state)
 }
 
 /* The file is sparse: 9 GiB take no room. */
-static void test_tar_read__knows_files_of_more_than_8_gib(void **state)
+static void test_tar_read__knows_files_of_more_than_8_gib(void **)
 {
     const uint64_t size = (uint64_t)9 << 30;
     struct archive archive;
     struct buffer tail;
     int descriptor;
 
-    (void)state;
     begin(&archive);
     buffer_init(&tail, 4096);
     tar_header(&archive.bytes, "large", size);
@@ -124,11 +121,10 @@ static void test_tar_read__knows_files_of_more_than_8_gib(void **state)
     end(&archive);
 }
 
-static void test_tar_read__takes_paths_as_other_tools_write_them(void **state)
+static void test_tar_read__takes_paths_as_other_tools_write_them(void **)
 {
     struct archive archive;
 
-    (void)state;
     begin(&archive);
     add_file(&archive, "./index.json", "{}");
     add_file(&archive, "b", "");
@@ -145,7 +141,7 @@ static void test_tar_read__takes_paths_as_other_tools_write_them(void **state)
 }
 
 /* Bytes of one header that make the whole archive useless, and the word that says so. */
-static void test_tar_read__refuses_bad_archives(void **state)
+static void test_tar_read__refuses_bad_archives(void **)
 {
     static const struct {
         const char *path;
@@ -164,7 +160,6 @@ static void test_tar_read__refuses_bad_archives(void **state)
         {"a", 124, "12x", 3, ERROR_CORRUPT, "damaged"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct archive archive;
 
@@ -180,12 +175,11 @@ static void test_tar_read__refuses_bad_archives(void **state)
     }
 }
 
-static void test_tar_read__says_when_the_end_is_missing(void **state)
+static void test_tar_read__says_when_the_end_is_missing(void **)
 {
     struct archive archive;
     size_t whole;
 
-    (void)state;
     begin(&archive);
     add_file(&archive, "first", "abc");
     add_file(&archive, "second", "abc");
@@ -198,11 +192,10 @@ static void test_tar_read__says_when_the_end_is_missing(void **state)
     end(&archive);
 }
 
-static void test_tar_read__names_what_is_no_tar(void **state)
+static void test_tar_read__names_what_is_no_tar(void **)
 {
     struct archive archive;
 
-    (void)state;
     begin(&archive);
     tar_end(&archive.bytes);
     archive.bytes.data[0] = '{';

@@ -16,7 +16,7 @@
 
 /* --- names ------------------------------------------------------------------------------------ */
 
-static void test_names__map_only_and_into(void **state)
+static void test_names__map_only_and_into(void **)
 {
     static const struct {
         const char *map, *only, *into, *source, *name; /* name: NULL if it is left out. */
@@ -38,7 +38,6 @@ static void test_names__map_only_and_into(void **state)
         {NULL, "shop/**", NULL, "other", NULL},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct cli_list map = {{rows[i].map}, rows[i].map != NULL};
         const struct cli_list only = {{rows[i].only}, rows[i].only != NULL};
@@ -53,7 +52,7 @@ static void test_names__map_only_and_into(void **state)
     }
 }
 
-static void test_names__what_is_no_rule_or_no_name(void **state)
+static void test_names__what_is_no_rule_or_no_name(void **)
 {
     static const char *const rules[] = {"a",     "a/*",   "a=b/*",     "=b/*",      "a/*/*=b/*",
                                         "A/*=b", "a=B",   "a=../b",    "a/*=/b/*",  "a/**/b/*=c",
@@ -64,7 +63,6 @@ static void test_names__what_is_no_rule_or_no_name(void **state)
     struct names names;
     struct reason why;
 
-    (void)state;
     for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++) {
         const struct cli_list map = {{rules[i]}, 1};
 
@@ -85,19 +83,16 @@ static void test_names__what_is_no_rule_or_no_name(void **state)
 
 /* --- plans ------------------------------------------------------------------------------------ */
 
-static enum error list_some(struct source *source, source_visit visit, void *data,
-                            struct reason *why)
+static enum error list_some(struct source *, source_visit visit, void *data, struct reason *)
 {
     static const char *const names[] = {"b/app", "a/app", "b/app", "c"};
 
-    (void)source;
-    (void)why;
     for (size_t i = 0; i < sizeof names / sizeof names[0] && visit(data, names[i]); i++) {
     }
     return OK;
 }
 
-static void test_plan__refuses_two_names_that_become_one(void **state)
+static void test_plan__refuses_two_names_that_become_one(void **)
 {
     static const struct source_kind kind = {.repositories = list_some};
     struct source source = {.kind = &kind};
@@ -106,7 +101,6 @@ static void test_plan__refuses_two_names_that_become_one(void **state)
     struct reason why;
     struct plan plan;
 
-    (void)state;
     assert_int_equal(names_read(&none, &none, NULL, &names, &why), OK);
     assert_int_equal(plan_imports(&source, &names, &plan, &why), OK);
     assert_int_equal(plan.n, 3); /* b/app came twice. */
@@ -118,29 +112,26 @@ static void test_plan__refuses_two_names_that_become_one(void **state)
     assert_non_null(strstr(why.text, "x/app"));
 }
 
-static enum error list_without_end(struct source *source, const char *repository,
-                                   source_visit visit, void *data, struct reason *why)
+static enum error list_without_end(struct source *, const char *repository, source_visit visit,
+                                   void *data, struct reason *)
 {
     char name[32];
     unsigned n = 0;
 
-    (void)source;
     (void)repository;
-    (void)why;
     do {
         snprintf(name, sizeof name, "v%u", n++);
     } while (visit(data, name));
     return OK;
 }
 
-static void test_plan__a_list_of_tags_without_end(void **state)
+static void test_plan__a_list_of_tags_without_end(void **)
 {
     static const struct source_kind kind = {.tags = list_without_end};
     struct source source = {.kind = &kind};
     struct plan_repository repository = {.n_tags = 0};
     struct reason why;
 
-    (void)state;
     assert_int_equal(plan_list_tags(&source, &repository, &why), ERROR_TOO_LARGE);
     assert_int_equal(repository.n_tags, 0);
     free(repository.tags);
@@ -148,7 +139,7 @@ static void test_plan__a_list_of_tags_without_end(void **state)
 
 /* --- Harbor ----------------------------------------------------------------------------------- */
 
-static void test_harbor__roles_and_robots(void **state)
+static void test_harbor__roles_and_robots(void **)
 {
     static const struct {
         const char *access, *actions;
@@ -162,7 +153,6 @@ static void test_harbor__roles_and_robots(void **state)
         {"[{},7]", ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct buffer actions;
         json_t *access;

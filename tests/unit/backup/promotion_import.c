@@ -132,9 +132,8 @@ static void test_import__meets_freezes_and_quarantines(void **state)
     "\"tags\":{\"version\":\"numbers\"}}]}"
 
 /* Entries of earlier levels keep their result. */
-static void test_import__meets_the_rules_for_tags(void **state)
+static void test_import__meets_the_rules_for_tags(void **)
 {
-    (void)state;
     for (unsigned level = LEVEL_6; level <= LEVEL_7; level++) {
         struct catalog_fixture fixture;
 

@@ -62,11 +62,10 @@ static uint64_t last_backup(struct catalog_fixture *fixture)
     return last_ms;
 }
 
-static void test_backup_put__holds_up_the_collection(void **state)
+static void test_backup_put__holds_up_the_collection(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(put(&fixture, "nightly", HOUR_MS), ERROR_UNSUPPORTED);
     fixture_set_level(&fixture, LEVEL_6);
@@ -89,13 +88,12 @@ static void test_backup_put__holds_up_the_collection(void **state)
     fixture_end(&fixture);
 }
 
-static void test_backup_put__one_that_was_broken_off_is_over_by_itself(void **state)
+static void test_backup_put__one_that_was_broken_off_is_over_by_itself(void **)
 {
     struct backup_record backup;
     struct catalog_fixture fixture;
     struct catalog_txn txn;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_6);
     assert_int_equal(fixture_blob(&fixture, "dev/a", "nobody needs it"), OK);
@@ -113,11 +111,10 @@ static void test_backup_put__one_that_was_broken_off_is_over_by_itself(void **st
     fixture_end(&fixture);
 }
 
-static void test_backup_put__lasts_its_time_when_clocks_are_set_back(void **state)
+static void test_backup_put__lasts_its_time_when_clocks_are_set_back(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_9);
     fixture.time_ms += 1000 * HOUR_MS;
@@ -135,12 +132,11 @@ static void test_backup_put__lasts_its_time_when_clocks_are_set_back(void **stat
     fixture_end(&fixture);
 }
 
-static void test_backup_put__has_limits(void **state)
+static void test_backup_put__has_limits(void **)
 {
     struct catalog_fixture fixture;
     char name[BACKUP_NAME_MAX + 2];
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_6);
     memset(name, 'x', sizeof name - 1);
@@ -245,7 +241,7 @@ static void check_adopted(struct catalog_fixture *fixture, const char *id, const
     catalog_read_end(&txn);
 }
 
-static void test_adoption__replaces_the_cluster_and_keeps_the_rest(void **state)
+static void test_adoption__replaces_the_cluster_and_keeps_the_rest(void **)
 {
     static const char old_id[] = "00000000000000000000000000000001";
     static const char new_id[] = "00000000000000000000000000000002";
@@ -258,7 +254,6 @@ static void test_adoption__replaces_the_cluster_and_keeps_the_rest(void **state)
     struct catalog_txn txn;
     struct bytes secret;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(create(&fixture, old_id, "old key", 1, NULL), OK);
     fixture_set_level(&fixture, LEVEL_6);
@@ -291,11 +286,10 @@ static void test_adoption__replaces_the_cluster_and_keeps_the_rest(void **state)
     fixture_end(&fixture);
 }
 
-static void test_adoption__wants_the_state_of_a_cluster(void **state)
+static void test_adoption__wants_the_state_of_a_cluster(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     use_adoption(&fixture);
     assert_int_equal(create(&fixture, "00000000000000000000000000000001", "key", 1, NULL),
@@ -315,7 +309,7 @@ static enum error keep_first(void *data, struct bytes piece)
     return OK;
 }
 
-static void test_snapshot_index__is_in_its_first_bytes(void **state)
+static void test_snapshot_index__is_in_its_first_bytes(void **)
 {
     struct catalog_fixture fixture;
     struct catalog_view *view;
@@ -323,7 +317,6 @@ static void test_snapshot_index__is_in_its_first_bytes(void **state)
     struct reason why;
     uint64_t index, found = 0;
 
-    (void)state;
     fixture_init(&fixture);
     fixture.index = 70000; /* More than a byte or two. */
     assert_int_equal(fixture_blob(&fixture, "dev/a", "x"), OK);

@@ -31,11 +31,10 @@ static void assert_known(struct catalog_fixture *fixture, const char *expected)
     buffer_release(&seen);
 }
 
-static void test_known_key_put__adds_replaces_and_removes(void **state)
+static void test_known_key_put__adds_replaces_and_removes(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(put(&fixture, "hq", bytes_of(ours, sizeof ours)), ERROR_UNSUPPORTED);
     fixture_set_level(&fixture, LEVEL_5);
@@ -51,12 +50,11 @@ static void test_known_key_put__adds_replaces_and_removes(void **state)
     fixture_release(&fixture);
 }
 
-static void test_known_key_put__has_a_limit(void **state)
+static void test_known_key_put__has_a_limit(void **)
 {
     struct catalog_fixture fixture;
     char name[16];
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_5);
     for (unsigned i = 0; i < KNOWN_KEYS_MAX; i++) {

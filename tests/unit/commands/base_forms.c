@@ -24,7 +24,7 @@ static uint64_t draw(uint64_t limit)
     return hash_bytes(count++, BYTES_NONE) % limit;
 }
 
-static void test_size__is_its_number_times_its_unit_or_out_of_range(void **state)
+static void test_size__is_its_number_times_its_unit_or_out_of_range(void **)
 {
     static const struct {
         const char *name;
@@ -40,7 +40,6 @@ static void test_size__is_its_number_times_its_unit_or_out_of_range(void **state
                  {"GiB", 1 << 30},
                  {"TiB", UINT64_C(1) << 40}};
 
-    (void)state;
     for (unsigned round = 0; round < ROUNDS; round++) {
         uint64_t number = draw(UINT64_MAX) >> draw(64), most = UINT64_MAX >> draw(14), size = 0,
                  product;
@@ -58,21 +57,20 @@ static void test_size__is_its_number_times_its_unit_or_out_of_range(void **state
     }
 }
 
-static void test_size__refuses_what_could_mean_two_things(void **state)
+static void test_size__refuses_what_could_mean_two_things(void **)
 {
     static const char *const bad[] = {"",      " ",     "GiB",     " 1GiB", "1GiB ", "1.5",
                                       "1.GiB", ".5GiB", "1.500GB", "-1",    "+1",    "1G",
                                       "1KB",   "1gib",  "1Gb",     "0x10",  "1 0"};
     uint64_t size;
 
-    (void)state;
     for (size_t i = 0; i < COUNT(bad); i++) {
         assert_int_equal(byte_size_parse(bytes_of_string(bad[i]), UINT64_MAX, &size, NULL),
                          ERROR_INVALID);
     }
 }
 
-static void test_duration__is_the_sum_of_its_parts_and_survives_being_written(void **state)
+static void test_duration__is_the_sum_of_its_parts_and_survives_being_written(void **)
 {
     static const struct {
         const char *name;
@@ -80,7 +78,6 @@ static void test_duration__is_the_sum_of_its_parts_and_survives_being_written(vo
     } units[] = {{"w", 7 * DAY_MS}, {"d", DAY_MS}, {"h", HOUR_MS},
                  {"m", 60000},      {"s", 1000},   {"ms", 1}};
 
-    (void)state;
     for (unsigned round = 0; round < ROUNDS; round++) {
         uint64_t parts = 1 + draw(63), sum = 0, ms = 0, first_ms = 0;
         char text[DURATION_TEXT_MAX] = "";
@@ -109,7 +106,7 @@ static void test_duration__is_the_sum_of_its_parts_and_survives_being_written(vo
     }
 }
 
-static void test_duration__rules_change_only_the_limits(void **state)
+static void test_duration__rules_change_only_the_limits(void **)
 {
     static const struct {
         const char *text;
@@ -132,7 +129,6 @@ static void test_duration__rules_change_only_the_limits(void **state)
                  {"1000000000ms", DURATION_FIRST_FORMS, ERROR_INVALID}};
     uint64_t ms;
 
-    (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) {
         if (duration_parse_as(bytes_of_string(cases[i].text), cases[i].rules, &ms, NULL) !=
             cases[i].error) {
@@ -141,11 +137,10 @@ static void test_duration__rules_change_only_the_limits(void **state)
     }
 }
 
-static void test_duration__a_bare_number_counts_the_unit_of_its_setting(void **state)
+static void test_duration__a_bare_number_counts_the_unit_of_its_setting(void **)
 {
     uint64_t hours;
 
-    (void)state;
     assert_int_equal(duration_parse_count(BYTES_LITERAL("100000"), HOUR_MS, &hours), OK);
     assert_int_equal(hours, 100000);
     assert_int_equal(duration_parse_count(BYTES_LITERAL("1w"), HOUR_MS, &hours), OK);
@@ -154,14 +149,13 @@ static void test_duration__a_bare_number_counts_the_unit_of_its_setting(void **s
     assert_int_equal(duration_parse_count(BYTES_NONE, HOUR_MS, &hours), ERROR_INVALID);
 }
 
-static void test_instant__is_a_time_or_so_long_ago(void **state)
+static void test_instant__is_a_time_or_so_long_ago(void **)
 {
     static const char *const same[] = {"2026-12-24T17:00:00Z",      "2026-12-24T18:00:00+01:00",
                                        "2026-12-24T18:00:00 01:00", "2026-12-24 18:00:00 0100",
                                        "2026-12-24 17:00",          "1d2h"};
     uint64_t then_ms = 0, ms = 0;
 
-    (void)state;
     assert_int_equal(clock_parse(bytes_of_string(same[0]), &then_ms), OK);
     for (size_t i = 0; i < COUNT(same); i++) {
         assert_int_equal(instant_parse(bytes_of_string(same[i]), then_ms + 26 * HOUR_MS, &ms, NULL),

@@ -9,9 +9,8 @@ static void assert_line(struct bytes text, const char *line)
     assert_true(bytes_equal_string(text, line));
 }
 
-static void test_plain_text_line__however_it_was_saved(void **state)
+static void test_plain_text_line__however_it_was_saved(void **)
 {
-    (void)state;
     assert_line(BYTES_LITERAL("s3cret"), "s3cret");
     assert_line(BYTES_LITERAL("s3cret\n"), "s3cret");
     assert_line(BYTES_LITERAL("s3cret\r\n"), "s3cret");
@@ -23,7 +22,7 @@ static void test_plain_text_line__however_it_was_saved(void **state)
     assert_line(BYTES_LITERAL("\xef\xbb\xbf"), "");
 }
 
-static void test_plain_text__names_what_is_no_utf8(void **state)
+static void test_plain_text__names_what_is_no_utf8(void **)
 {
     struct bytes texts[] = {
         BYTES_LITERAL("\xff\xfes\0e\0"), /* As PowerShell redirects. */
@@ -32,7 +31,6 @@ static void test_plain_text__names_what_is_no_utf8(void **state)
         BYTES_LITERAL("\0\0\xfe\xff\0\0\0s"),
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         struct reason why = {""};
 
@@ -53,7 +51,7 @@ static void assert_decoded(struct bytes saved, struct bytes wanted)
     buffer_release(&text);
 }
 
-static void test_plain_text_decode__marks_go_and_the_rest_stays(void **state)
+static void test_plain_text_decode__marks_go_and_the_rest_stays(void **)
 {
     const struct bytes same[] = {
         BYTES_LITERAL(""),
@@ -64,7 +62,6 @@ static void test_plain_text_decode__marks_go_and_the_rest_stays(void **state)
         BYTES_LITERAL("\x30\x82\x01\0"),
     };
 
-    (void)state;
     assert_decoded(BYTES_LITERAL("\ufeffa\r\n\ufeffb\n"), BYTES_LITERAL("a\r\nb\n"));
     for (size_t i = 0; i < sizeof same / sizeof same[0]; i++) {
         assert_decoded(same[i], same[i]);
@@ -72,7 +69,7 @@ static void test_plain_text_decode__marks_go_and_the_rest_stays(void **state)
 }
 
 /* Every pair of characters, in each encoding, with and without a mark. */
-static void test_plain_text_decode__gives_the_text_that_was_saved(void **state)
+static void test_plain_text_decode__gives_the_text_that_was_saved(void **)
 {
     static const struct {
         const char *utf8;
@@ -82,7 +79,6 @@ static void test_plain_text_decode__gives_the_text_that_was_saved(void **state)
                    {"\u4e0a", 0x4e0a, {0x4e0a}},
                    {"\U0001f600", 0x1f600, {0xd83d, 0xde00}}};
 
-    (void)state;
     for (unsigned round = 0; round < 128; round++) {
         const unsigned chosen[] = {0, 0, round & 3, 0, 0, round >> 2 & 3, 0};
         size_t width = round & 16 ? 4 : 2, n = 0, size = 0;

@@ -19,9 +19,8 @@ static void check_round_trip(const char *text)
     assert_string_equal(output, text);
 }
 
-static void test_shell_word__every_byte_stays_text(void **state)
+static void test_shell_word__every_byte_stays_text(void **)
 {
-    (void)state;
     check_round_trip("");
     for (unsigned byte = 1; byte <= 0x80; byte++) {
         const char text[] = {(char)byte, '/', (char)byte, 'a', '\0'};
@@ -30,20 +29,18 @@ static void test_shell_word__every_byte_stays_text(void **state)
     }
 }
 
-static void test_shell_word__a_long_text_is_never_cut(void **state)
+static void test_shell_word__a_long_text_is_never_cut(void **)
 {
     char text[SHELL_WORD_MAX] = "";
 
-    (void)state;
     memset(text, ' ', SHELL_WORD_MAX - sizeof "''");
     check_round_trip(text);
     text[strlen(text)] = ' ';
     assert_string_equal(SHELL_WORD(text), "PATH");
 }
 
-static void test_shell_word__quotes_only_if_needed(void **state)
+static void test_shell_word__quotes_only_if_needed(void **)
 {
-    (void)state;
     assert_string_equal(SHELL_WORD("/var/lib/caisson-2"), "/var/lib/caisson-2");
     assert_string_equal(SHELL_WORD("10.0.0.1:5200"), "10.0.0.1:5200");
     assert_string_equal(SHELL_WORD("[::1]:5200"), "'[::1]:5200'");

@@ -24,18 +24,16 @@ static void check(const char *before, const char *after, const char *expected, b
     json_decref(changes);
 }
 
-static void test_difference__lists_show_only_the_items_that_differ(void **state)
+static void test_difference__lists_show_only_the_items_that_differ(void **)
 {
-    (void)state;
     check("{\"members\":[\"a\",\"b\"]}", "{\"members\":[\"b\",\"c\"]}",
           "    - members: a\n    + members: c\n", true);
     check("{\"members\":[]}", "{\"members\":[\"c\"]}", "    + members: c\n", false);
     check("{\"members\":[\"a\"]}", "{}", "    - members: a\n", true);
 }
 
-static void test_difference__named_items_are_compared_inside(void **state)
+static void test_difference__named_items_are_compared_inside(void **)
 {
-    (void)state;
     check("{\"gates\":[{\"id\":\"a\",\"min\":2},{\"id\":\"b\"}]}",
           "{\"gates\":[{\"id\":\"a\",\"min\":1}]}",
           "    - gates: b\n    - gates[a].min: 2\n    + gates[a].min: 1\n", true);
@@ -44,9 +42,8 @@ static void test_difference__named_items_are_compared_inside(void **state)
 }
 
 /* People approve changes by this text. */
-static void test_difference__nothing_that_may_matter_is_left_out(void **state)
+static void test_difference__nothing_that_may_matter_is_left_out(void **)
 {
-    (void)state;
     check("{\"x\":[\"a\",\"b\"]}", "{\"x\":[\"b\",\"a\"]}",
           "    - x: [\"a\", \"b\"]\n    + x: [\"b\", \"a\"]\n", false);
     check("{}", "{\"allow\":[]}", "    + allow: []\n", false);

@@ -95,9 +95,8 @@ static const char *verb_of(const struct cli_command *command)
     return space != NULL ? space + 1 : name;
 }
 
-static void test_cli_tables__every_command_is_a_noun_and_a_verb(void **state)
+static void test_cli_tables__every_command_is_a_noun_and_a_verb(void **)
 {
-    (void)state;
     for (const struct cli_command *command = commands; command->name != NULL; command++) {
         const char *name = command->name, *verb = verb_of(command);
 
@@ -117,9 +116,8 @@ static void test_cli_tables__every_command_is_a_noun_and_a_verb(void **state)
     assert_no_faults();
 }
 
-static void test_cli_tables__every_word_of_the_first_screen_leads_somewhere(void **state)
+static void test_cli_tables__every_word_of_the_first_screen_leads_somewhere(void **)
 {
-    (void)state;
     for (const struct cli_word *noun = cli_nouns; noun->name != NULL; noun++) {
         expect(cli_noun_meant(commands, noun->name) == noun, noun->name, "has no commands", "");
     }
@@ -140,11 +138,10 @@ static void test_cli_tables__every_word_of_the_first_screen_leads_somewhere(void
     assert_no_faults();
 }
 
-static void test_cli_tables__nouns_of_settings_have_all_five_verbs(void **state)
+static void test_cli_tables__nouns_of_settings_have_all_five_verbs(void **)
 {
     static const char *const verbs[] = {"list", "show", "create", "update", "delete"};
 
-    (void)state;
     for (const struct cli_word *noun = cli_nouns; noun->name != NULL; noun++) {
         for (size_t i = 0; i < 5 && is_in(nouns_of_settings, noun->name); i++) {
             const struct cli_command *command = cli_command_named(commands, noun->name, verbs[i]);
@@ -156,9 +153,8 @@ static void test_cli_tables__nouns_of_settings_have_all_five_verbs(void **state)
     assert_no_faults();
 }
 
-static void test_cli_tables__options_are_the_same_everywhere(void **state)
+static void test_cli_tables__options_are_the_same_everywhere(void **)
 {
-    (void)state;
     for (const struct cli_command *command = commands; command->name != NULL; command++) {
         const struct cli_action *action = command->action;
         const char *name = command->name;
@@ -203,9 +199,8 @@ static bool help_shows_duration(const char *usage, const char *option)
     return false;
 }
 
-static void test_cli_tables__rows_and_help_agree_on_durations(void **state)
+static void test_cli_tables__rows_and_help_agree_on_durations(void **)
 {
-    (void)state;
     for (const struct cli_command *command = commands; command->name != NULL; command++) {
         const struct cli_option *option = command->action->options;
 
@@ -219,9 +214,8 @@ static void test_cli_tables__rows_and_help_agree_on_durations(void **state)
     assert_no_faults();
 }
 
-static void test_cli_tables__only_released_spellings_are_kept_or_old(void **state)
+static void test_cli_tables__only_released_spellings_are_kept_or_old(void **)
 {
-    (void)state;
     for (const struct cli_command *command = commands; command->name != NULL; command++) {
         char line[100];
         bool is_released;
@@ -238,9 +232,8 @@ static void test_cli_tables__only_released_spellings_are_kept_or_old(void **stat
     assert_no_faults();
 }
 
-static void test_cli_tables__help_has_one_form_and_fits_a_terminal(void **state)
+static void test_cli_tables__help_has_one_form_and_fits_a_terminal(void **)
 {
-    (void)state;
     for (const struct cli_command *command = commands; command->name != NULL; command++) {
         const char *name = command->name, *usage = command->usage;
 
@@ -326,9 +319,8 @@ static void check_example(const char *name, const char *text)
            name, "has an example with wrong arguments for", command->name);
 }
 
-static void test_cli_tables__examples_are_valid_command_lines(void **state)
+static void test_cli_tables__examples_are_valid_command_lines(void **)
 {
-    (void)state;
     for (const struct cli_command *command = commands; command->name != NULL; command++) {
         const char *at = strstr(command->usage, "\nExample");
 
@@ -343,7 +335,7 @@ static void test_cli_tables__examples_are_valid_command_lines(void **state)
 
 /* --- aliases ---------------------------------------------------------------------------------- */
 
-static void test_cli_command_meant__takes_aliases_only_where_they_are_free(void **state)
+static void test_cli_command_meant__takes_aliases_only_where_they_are_free(void **)
 {
     static const char *const lines[][3] = {
         {"repo", "ls", "repository list"},
@@ -363,7 +355,6 @@ static void test_cli_command_meant__takes_aliases_only_where_they_are_free(void 
         {"", "", ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
         const struct cli_command *command = cli_command_meant(commands, lines[i][0], lines[i][1]);
 
@@ -371,20 +362,18 @@ static void test_cli_command_meant__takes_aliases_only_where_they_are_free(void 
     }
 }
 
-static int setup(void **state)
+static int setup(void **)
 {
     struct reason why;
 
-    (void)state;
     commands = cli_commands_join(cli_tables);
     assert_int_equal(
         plain_text_read("", "tests/released/6/interface.txt", 1u << 20, &released, &why), OK);
     return 0;
 }
 
-static int teardown(void **state)
+static int teardown(void **)
 {
-    (void)state;
     buffer_release(&released);
     free(commands);
     return 0;

@@ -13,11 +13,10 @@
 /* Nothing answers for this client, so a request would fail. */
 static const struct cli_client client = {.server = "none://registry.test:5000"};
 
-static void test_image_argument__a_whole_digest_needs_no_request(void **state)
+static void test_image_argument__a_whole_digest_needs_no_request(void **)
 {
     struct cli_image image;
 
-    (void)state;
     assert_int_equal(cli_image_read(&client, HEX, &image), CLI_OK);
     assert_string_equal(image.digest, "sha256:" HEX);
     assert_string_equal(image.repository, "");
@@ -30,13 +29,12 @@ static void test_image_argument__a_whole_digest_needs_no_request(void **state)
 }
 
 /* For all texts of up to five pieces. */
-static void test_image_argument__the_parts_give_the_text_again(void **state)
+static void test_image_argument__the_parts_give_the_text_again(void **)
 {
     static const char *const pieces[] = {"", "a", "A", "/", ":", "@", "-", "?", "sha256:4f53cd"};
     const size_t n = sizeof pieces / sizeof pieces[0];
     size_t n_taken = 0;
 
-    (void)state;
     for (size_t i = 0; i < n * n * n * n * n; i++) {
         char text[128], again[512];
         struct cli_image image;

@@ -46,17 +46,15 @@ static const char *const holds[] = {
     "ann",
 };
 
-static void test_table__is_whole_in_a_pipe(void **state)
+static void test_table__is_whole_in_a_pipe(void **)
 {
-    (void)state;
     check_table(holds, COUNT(holds), 4, 0,
                 "ID          SINCE             REASON                                    BY\n"
                 "01JFX3Q9ZK  2026-12-26 05:11  a leak in the parser of tokens,see CVE-1  ann\n");
 }
 
-static void test_table__wraps_the_widest_column(void **state)
+static void test_table__wraps_the_widest_column(void **)
 {
-    (void)state;
     check_table(holds, COUNT(holds), 4, 52,
                 "ID          SINCE             REASON             BY\n"
                 "01JFX3Q9ZK  2026-12-26 05:11  a leak in the      ann\n"
@@ -64,9 +62,8 @@ static void test_table__wraps_the_widest_column(void **state)
                 "                              see CVE-1\n");
 }
 
-static void test_table__continues_below_if_it_must(void **state)
+static void test_table__continues_below_if_it_must(void **)
 {
-    (void)state;
     check_table(holds, COUNT(holds), 4, 40,
                 "ID          SINCE\n"
                 "    REASON                           BY\n"
@@ -75,12 +72,11 @@ static void test_table__continues_below_if_it_must(void **state)
                 "    see CVE-1\n");
 }
 
-static void test_table__gives_a_long_name_a_line_of_its_own(void **state)
+static void test_table__gives_a_long_name_a_line_of_its_own(void **)
 {
     static const char *const cells[] = {
         "TAG", "SIZE", "1.0", "3 MiB", "a-branch-with-a-long-name", "4 MiB", "1.1", "5 MiB"};
 
-    (void)state;
     check_table(cells, COUNT(cells), 2, 30,
                 "TAG  SIZE\n"
                 "1.0  3 MiB\n"
@@ -89,12 +85,11 @@ static void test_table__gives_a_long_name_a_line_of_its_own(void **state)
                 "1.1  5 MiB\n");
 }
 
-static void test_table__fits_and_keeps_every_word(void **state)
+static void test_table__fits_and_keeps_every_word(void **)
 {
     static const char *const words[] = {
         "01JFX3Q9ZK", "2026-12-26 05:11", "leak", "parser", "tokens,", "CVE-1", "ann"};
 
-    (void)state;
     for (size_t width = 1; width < 90; width++) {
         char *text = laid_out(holds, COUNT(holds), 4, width);
 
@@ -129,27 +124,24 @@ static const char *shown_at(size_t width, const char *marks)
     return shown;
 }
 
-static void test_table__hides_minor_columns_before_it_wraps(void **state)
+static void test_table__hides_minor_columns_before_it_wraps(void **)
 {
-    (void)state;
     assert_string_equal(shown_at(75, ".m.m"), "xxxx");
     assert_string_equal(shown_at(74, ".m.m"), "xxx-");
     assert_string_equal(shown_at(60, ".m.m"), "x-xx");
     assert_string_equal(shown_at(40, ".m.m"), "x-x-");
 }
 
-static void test_table__hides_other_columns_only_to_avoid_a_second_line(void **state)
+static void test_table__hides_other_columns_only_to_avoid_a_second_line(void **)
 {
-    (void)state;
     assert_string_equal(shown_at(52, "...."), "xxxx");
     assert_string_equal(shown_at(50, "...."), "xxx-");
     assert_string_equal(shown_at(40, "...."), "xx-x");
     assert_string_equal(shown_at(20, "...."), "xxxx");
 }
 
-static void test_table__hides_columns_by_priority(void **state)
+static void test_table__hides_columns_by_priority(void **)
 {
-    (void)state;
     assert_string_equal(shown_at(50, "...i"), "xx-x");
     assert_string_equal(shown_at(40, "..i."), "xx-x");
     assert_string_equal(shown_at(50, "..e."), "xxx-");
@@ -158,7 +150,7 @@ static void test_table__hides_columns_by_priority(void **state)
 
 #define HEX_31 "0123456789abcdef0123456789abcde"
 
-static void test_table__shortens_long_hexadecimal_runs(void **state)
+static void test_table__shortens_long_hexadecimal_runs(void **)
 {
     static const char *const cases[][2] = {
         {"", ""},
@@ -167,7 +159,6 @@ static void test_table__shortens_long_hexadecimal_runs(void **state)
         {"main-" HEX_31 "f0-arm, " HEX_31 "f", "main-0123456789ab…-arm, 0123456789ab…"},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) {
         char cell[128];
 
@@ -177,17 +168,16 @@ static void test_table__shortens_long_hexadecimal_runs(void **state)
     }
 }
 
-static void test_table__counts_columns_not_bytes(void **state)
+static void test_table__counts_columns_not_bytes(void **)
 {
     static const char *const cells[] = {"J\u00fcrgen", "a", "\u674e\u660e", "b", "Zoe\u0308", "c"};
 
-    (void)state;
     check_table(cells, COUNT(cells), 2, 80, "J\u00fcrgen  a\n\u674e\u660e    b\nZoe\u0308     c\n");
     assert_int_equal(width_cut(BYTES_LITERAL("\u674e\u660e"), 3), 3);
     assert_int_equal(width_of(BYTES_LITERAL("a\xff\xe6")), 3);
 }
 
-static void test_age__has_one_unit(void **state)
+static void test_age__has_one_unit(void **)
 {
     static const struct {
         int64_t seconds; /* From now. */
@@ -198,7 +188,6 @@ static void test_age__has_one_unit(void **state)
     const int64_t now_ms = INT64_C(1798000000000);
     char text[QUANTITY_TEXT_MAX];
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         uint64_t then_ms = (uint64_t)(now_ms + rows[i].seconds * 1000);
 
@@ -215,12 +204,11 @@ static void check_line(const struct progress *progress, uint64_t rate, const cha
     assert_string_equal(text, expected);
 }
 
-static void test_progress__tells_total_rate_and_time_left(void **state)
+static void test_progress__tells_total_rate_and_time_left(void **)
 {
     struct progress progress;
     struct progress_item item = {.progress = &progress};
 
-    (void)state;
     progress_begin(&progress, "Copying", 1000 * MIB);
     progress_item_add(&item, 300 * MIB);
     progress_item_seek(&item, 100 * MIB); /* The transfer was cut. */

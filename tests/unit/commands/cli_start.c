@@ -49,11 +49,10 @@ static int start(const struct cli_action *action, const char *line)
     return cli_start(&(struct cli_command){.name = "command", .action = action}, argc, argv);
 }
 
-static void test_cli_start__sets_options_and_passes_the_rest(void **state)
+static void test_cli_start__sets_options_and_passes_the_rest(void **)
 {
     const struct cli_action action = {run, {0, CLI_ANY, "anything"}, options};
 
-    (void)state;
     assert_int_equal(start(&action, "a --list 1 --flag --text=x --list 2 -o json -- --b"), RAN);
     assert_true(given.flag);
     assert_string_equal(given.text, "x");
@@ -64,13 +63,12 @@ static void test_cli_start__sets_options_and_passes_the_rest(void **state)
     assert_non_null(seen.client->server);
 }
 
-static void test_cli_start__runs_nothing_after_wrong_usage(void **state)
+static void test_cli_start__runs_nothing_after_wrong_usage(void **)
 {
     static const char *const lines[] = {
         "", "a b", "a/b", "a --other", "a --text", "a --text x --text y", "a --flag=1", "a -o xml"};
     const struct cli_action action = {run, CLI_ONE_NAME("user"), options};
 
-    (void)state;
     assert_int_equal(start(&action, "a"), RAN);
     assert_int_equal(start(CLI_ACTION(run), "a"), CLI_USAGE);
     for (size_t i = 0; i < sizeof lines / sizeof lines[0]; i++) {
@@ -78,17 +76,16 @@ static void test_cli_start__runs_nothing_after_wrong_usage(void **state)
     }
 }
 
-static void test_cli_start__gives_a_standalone_action_no_client(void **state)
+static void test_cli_start__gives_a_standalone_action_no_client(void **)
 {
     const struct cli_action action = {run, .is_standalone = true};
 
-    (void)state;
     assert_int_equal(start(&action, ""), RAN);
     assert_null(seen.client);
     assert_int_equal(start(&action, "--server x"), CLI_USAGE);
 }
 
-static void test_cli_table_list__shows_missing_and_empty_values_as_described(void **state)
+static void test_cli_table_list__shows_missing_and_empty_values_as_described(void **)
 {
     static const struct cli_column columns[] = {
         {"NAME", "name", .absent = "?"},
@@ -102,7 +99,6 @@ static void test_cli_table_list__shows_missing_and_empty_values_as_described(voi
     char *text;
     size_t size;
 
-    (void)state;
     stdout = open_memstream(&text, &size);
     cli_table_list(columns, list);
     (void)fclose(stdout);

@@ -13,11 +13,10 @@
 /* Hebrew, and an emoji with a joiner. */
 #define HARMLESS "\u05e9\u05dc\u05d5\u05dd \U0001f469\u200d\U0001f4bb"
 
-static void test_controls_hide__hides_only_what_steers_a_terminal(void **state)
+static void test_controls_hide__hides_only_what_steers_a_terminal(void **)
 {
     char text[] = HOSTILE HARMLESS;
 
-    (void)state;
     controls_hide(text);
     assert_string_equal(text, "a?[2J???J\u00f6rg? ? ? ? ? ?? " HARMLESS);
 }
@@ -38,9 +37,8 @@ static char *guarded(const char *text, size_t piece)
     return arrived;
 }
 
-static void test_terminal_guard__escapes_controls_however_the_text_is_cut(void **state)
+static void test_terminal_guard__escapes_controls_however_the_text_is_cut(void **)
 {
-    (void)state;
     for (size_t piece = 1; piece < sizeof HOSTILE HARMLESS; piece++) {
         char *arrived = guarded(HOSTILE HARMLESS, piece);
 
@@ -50,11 +48,10 @@ static void test_terminal_guard__escapes_controls_however_the_text_is_cut(void *
     }
 }
 
-static void test_terminal_guard__passes_long_text(void **state)
+static void test_terminal_guard__passes_long_text(void **)
 {
     char text[3 * BUFSIZ + 1] = "", *arrived;
 
-    (void)state;
     for (size_t i = 0; i < BUFSIZ; i++) {
         memcpy(text + 3 * i, "\u20ac", sizeof "\u20ac");
     }
@@ -63,12 +60,11 @@ static void test_terminal_guard__passes_long_text(void **state)
     free(arrived);
 }
 
-static void test_terminal_guard__tells_that_the_disk_is_full(void **state)
+static void test_terminal_guard__tells_that_the_disk_is_full(void **)
 {
     struct terminal_guard guard;
     FILE *to = fopen("/dev/full", "w"), *stream;
 
-    (void)state;
     assert_non_null(to);
     stream = terminal_guard(&guard, to, _IOFBF);
     fputs("a line\n", stream);

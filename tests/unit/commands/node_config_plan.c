@@ -101,7 +101,7 @@ static void check_plan(struct catalog_fixture *fixture, const char *wanted, bool
     buffer_release(&text);
 }
 
-static void test_config_plan__what_is_there_is_no_difference(void **state)
+static void test_config_plan__what_is_there_is_no_difference(void **)
 {
     struct catalog_fixture fixture;
     struct config_plan plan;
@@ -109,7 +109,6 @@ static void test_config_plan__what_is_there_is_no_difference(void **state)
     uint64_t seen;
     json_t *all;
 
-    (void)state;
     begin(&fixture);
     check_plan(&fixture,
                "{\"quotas\": [{\"repositories\": \"dev/**\", \"max_tags\": 9}], \"copies\": "
@@ -127,7 +126,7 @@ static void test_config_plan__what_is_there_is_no_difference(void **state)
 }
 
 /* The size of a cache is a quota, which belongs to it alone; a mirror needs its remote. */
-static void test_config_plan__what_comes_and_goes_by_itself(void **state)
+static void test_config_plan__what_comes_and_goes_by_itself(void **)
 {
     static const char wanted[] =
         "{\"quotas\": [], \"caches\": [{\"repositories\": \"cache/**\", \"max_bytes\": 1000000}], "
@@ -142,7 +141,6 @@ static void test_config_plan__what_comes_and_goes_by_itself(void **state)
     uint64_t seen;
     json_t *all;
 
-    (void)state;
     begin(&fixture);
     check_plan(&fixture, wanted, false,
                "add the remote hub, add the cache cache/**, add the mirror nightly, add the "
@@ -163,7 +161,7 @@ static void test_config_plan__what_comes_and_goes_by_itself(void **state)
 }
 
 /* "nginx" is "library/nginx" there, as the files say which registry it is. */
-static void test_config_plan__a_short_name_of_a_new_remote(void **state)
+static void test_config_plan__a_short_name_of_a_new_remote(void **)
 {
     static const char wanted[] =
         "{\"remotes\": [{\"name\": \"hub\", \"preset\": \"docker-hub\", \"serves\": []}], "
@@ -171,7 +169,6 @@ static void test_config_plan__a_short_name_of_a_new_remote(void **state)
         "[{\"name\": \"nightly\", \"remote\": \"hub\", \"repositories\": [\"nginx\"]}]}";
     struct catalog_fixture fixture;
 
-    (void)state;
     begin(&fixture);
     check_plan(&fixture, wanted, false, "add the remote hub, add the mirror nightly");
     check_plan(&fixture, wanted, false, "");
@@ -179,7 +176,7 @@ static void test_config_plan__a_short_name_of_a_new_remote(void **state)
 }
 
 /* Both say how much there may be. */
-static void test_config_plan__a_cache_with_a_quota_has_one_size(void **state)
+static void test_config_plan__a_cache_with_a_quota_has_one_size(void **)
 {
     static const char both[] =
         "{\"quotas\": [{\"repositories\": \"cache/**\", \"max_tags\": 9}], \"caches\": "
@@ -191,7 +188,6 @@ static void test_config_plan__a_cache_with_a_quota_has_one_size(void **state)
     struct config_plan plan;
     struct reason why;
 
-    (void)state;
     begin(&fixture);
     check_plan(&fixture, both, false, "add the quota cache/**, add the cache cache/**");
     check_plan(&fixture, both, true, "");
@@ -202,7 +198,7 @@ static void test_config_plan__a_cache_with_a_quota_has_one_size(void **state)
 }
 
 /* Otherwise the directory's ann would be a stranger to the user ann, who has no password. */
-static void test_config_plan__people_of_a_directory_keep_their_login(void **state)
+static void test_config_plan__people_of_a_directory_keep_their_login(void **)
 {
     static const char wanted[] = "{\"users\": [{\"name\": \"ann\", \"bindings\": "
                                  "[{\"repositories\": \"dev/**\", \"actions\": "
@@ -217,7 +213,6 @@ static void test_config_plan__people_of_a_directory_keep_their_login(void **stat
     struct buffer command = fixture_command();
     struct command_id id;
 
-    (void)state;
     begin(&fixture);
     id = fixture_id(&fixture);
     command_provider_put(&command, &id, text_of("admin"), &corp);
@@ -231,7 +226,7 @@ static void test_config_plan__people_of_a_directory_keep_their_login(void **stat
     fixture_end(&fixture);
 }
 
-static void test_config_plan__keys_of_jobs_end_to_the_second(void **state)
+static void test_config_plan__keys_of_jobs_end_to_the_second(void **)
 {
     static const char wanted[] = "{\"trust\": [{\"name\": \"web\", \"issuer\": \"ci\", \"claims\": "
                                  "{\"repository_id\": \"1\"}, \"expires\": \"90s\"}]}";
@@ -242,7 +237,6 @@ static void test_config_plan__keys_of_jobs_end_to_the_second(void **state)
     struct buffer command = fixture_command();
     struct command_id id;
 
-    (void)state;
     begin(&fixture);
     id = fixture_id(&fixture);
     command_provider_put(&command, &id, text_of("admin"), &ci);
@@ -252,7 +246,7 @@ static void test_config_plan__keys_of_jobs_end_to_the_second(void **state)
     fixture_end(&fixture);
 }
 
-static void test_config_plan__inner_groups_come_first(void **state)
+static void test_config_plan__inner_groups_come_first(void **)
 {
     static const char wanted[] =
         "{\"groups\": [{\"name\": \"a\", \"members\": [\"group:b\", \"ann\"]}, {\"name\": \"b\", "
@@ -261,7 +255,6 @@ static void test_config_plan__inner_groups_come_first(void **state)
     struct group_record group;
     struct catalog_txn txn;
 
-    (void)state;
     begin(&fixture);
     check_plan(&fixture, wanted, false,
                "add the user ann, add the group c, add the group b, add the group a");
@@ -272,13 +265,12 @@ static void test_config_plan__inner_groups_come_first(void **state)
     fixture_end(&fixture);
 }
 
-static void test_config_plan__removes_only_what_its_kinds_lack(void **state)
+static void test_config_plan__removes_only_what_its_kinds_lack(void **)
 {
     struct catalog_fixture fixture;
     struct config_plan plan;
     struct reason why;
 
-    (void)state;
     begin(&fixture);
     check_plan(&fixture,
                "{\"users\": [{\"name\": \"ann\"}], \"groups\": [{\"name\": \"web\", \"members\": "
@@ -293,7 +285,7 @@ static void test_config_plan__removes_only_what_its_kinds_lack(void **state)
     fixture_end(&fixture);
 }
 
-static void test_config_plan__nobody_takes_the_own_right_to_administer(void **state)
+static void test_config_plan__nobody_takes_the_own_right_to_administer(void **)
 {
     static const char right[] = "{\"users\": [{\"name\": \"admin\", \"bindings\": "
                                 "[{\"repositories\": \"**\", \"actions\": [\"admin\"]}]}]}";
@@ -301,7 +293,6 @@ static void test_config_plan__nobody_takes_the_own_right_to_administer(void **st
     struct config_plan plan;
     struct reason why;
 
-    (void)state;
     begin(&fixture);
     check_plan(&fixture, right, false, "change the user admin");
     check_plan(&fixture, right, false, "");
@@ -314,13 +305,12 @@ static void test_config_plan__nobody_takes_the_own_right_to_administer(void **st
 
 #define HEX_16 "0123456789abcdef"
 
-static void test_config_plan__keys_of_other_clusters(void **state)
+static void test_config_plan__keys_of_other_clusters(void **)
 {
     static const char wanted[] =
         "{\"signing-keys\": [{\"name\": \"hq\", \"key\": \"" HEX_16 HEX_16 HEX_16 HEX_16 "\"}]}";
     struct catalog_fixture fixture;
 
-    (void)state;
     begin(&fixture);
     check_plan(&fixture, wanted, false, "add the signing key hq");
     check_plan(&fixture, wanted, true, "");
@@ -329,7 +319,7 @@ static void test_config_plan__keys_of_other_clusters(void **state)
     fixture_end(&fixture);
 }
 
-static void test_config_plan__names_what_is_wrong(void **state)
+static void test_config_plan__names_what_is_wrong(void **)
 {
     static const struct {
         const char *wanted, *text;
@@ -347,7 +337,6 @@ static void test_config_plan__names_what_is_wrong(void **state)
     struct config_plan plan;
     struct reason why;
 
-    (void)state;
     begin(&fixture);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         assert_int_equal(plan_of(&fixture, cases[i].wanted, false, &plan, &why), ERROR_INVALID);

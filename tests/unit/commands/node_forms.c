@@ -12,11 +12,10 @@
 #include <stdio.h>
 #include <string.h>
 
-static void test_forms__every_kind_of_settings_has_one(void **state)
+static void test_forms__every_kind_of_settings_has_one(void **)
 {
     size_t n = 0;
 
-    (void)state;
     FORM_KIND_FOR_EACH (kind) {
         assert_true(n < setting_kinds_n);
         assert_string_equal(kind->list, setting_kinds[n].name);
@@ -26,11 +25,10 @@ static void test_forms__every_kind_of_settings_has_one(void **state)
     assert_int_equal(n, setting_kinds_n);
 }
 
-static void test_forms__gates_have_the_fields_of_their_parsers(void **state)
+static void test_forms__gates_have_the_fields_of_their_parsers(void **)
 {
     const char *const *members;
 
-    (void)state;
     for (size_t i = 0; gate_type_at(i, &members) != NULL; i++) {
         for (; *members != NULL; members++) {
             if (form_field_find(form_gate_fields, *members) == NULL) {
@@ -77,14 +75,13 @@ static json_t *every_field(const struct form_field *fields, bool is_new, int dep
     return object;
 }
 
-static void test_forms__both_spellings_are_one_pipeline(void **state)
+static void test_forms__both_spellings_are_one_pipeline(void **)
 {
     const struct form_kind *kind = form_kind_find("pipeline");
     json_t *documents[] = {every_field(kind->fields, false, 5), every_field(kind->fields, true, 5)};
     json_t *written = form_write(kind, documents[0]), *read;
     struct reason why;
 
-    (void)state;
     assert_true(json_equal(written, documents[1]));
     for (size_t i = 0; i < 2; i++) {
         assert_int_equal(form_read(kind, documents[i], &read, &why), OK);
@@ -98,7 +95,7 @@ static void test_forms__both_spellings_are_one_pipeline(void **state)
     json_decref(documents[1]);
 }
 
-static void test_forms__sentences_get_the_new_words(void **state)
+static void test_forms__sentences_get_the_new_words(void **)
 {
     const struct bytes document =
         BYTES_LITERAL("{\"pipeline\":\"shop\",\"stages\":[{\"name\":\"repos\"},{\"name\":\"b\"}]}");
@@ -106,7 +103,6 @@ static void test_forms__sentences_get_the_new_words(void **state)
     struct pipeline *pipeline;
     struct reason why;
 
-    (void)state;
     assert_int_equal(pipeline_parse(document, BYTES_NONE, &pipeline, &why), ERROR_INVALID);
     assert_string_equal(why.text, "stage repos: repositories is missing");
     field_spelling_use(previous);
@@ -283,20 +279,18 @@ static void try_every_field(field_trial *try)
     assert_true(n > 400);
 }
 
-static void test_forms__every_empty_key_is_refused_unless_it_is_harmless(void **state)
+static void test_forms__every_empty_key_is_refused_unless_it_is_harmless(void **)
 {
-    (void)state;
     try_every_field(try_empty_values);
 }
 
-static void test_forms__every_field_takes_the_spellings_of_options(void **state)
+static void test_forms__every_field_takes_the_spellings_of_options(void **)
 {
-    (void)state;
     try_every_field(try_spellings);
 }
 
 /* These values have no type in the tables, because only the gates' parsers know their form. */
-static void test_forms__untyped_lists_take_one_text(void **state)
+static void test_forms__untyped_lists_take_one_text(void **)
 {
     static const struct {
         const struct form_field *fields;
@@ -311,7 +305,6 @@ static void test_forms__untyped_lists_take_one_text(void **state)
         {form_pipeline_fields, "groups", "{\"sre\":\"ann\"}", "{\"sre\":[\"ann\"]}"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         json_t *written = json_loads(cases[i].written, JSON_DECODE_ANY, NULL);
         json_t *wanted = json_loads(cases[i].sent, JSON_DECODE_ANY, NULL);

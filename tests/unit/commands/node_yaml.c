@@ -46,7 +46,7 @@ static void expect_error(struct bytes yaml, const char *words)
     expect_refusal(yaml, ERROR_INVALID, words);
 }
 
-static void test_yaml__types_are_those_of_the_core_schema(void **state)
+static void test_yaml__types_are_those_of_the_core_schema(void **)
 {
     static const char *const scalars[][2] = {
         {"0.75", "0.75"},
@@ -83,7 +83,6 @@ static void test_yaml__types_are_those_of_the_core_schema(void **state)
     };
     char yaml[128], json[128];
 
-    (void)state;
     for (size_t i = 0; i < sizeof scalars / sizeof scalars[0]; i++) {
         snprintf(yaml, sizeof yaml, "value: %s\n", scalars[i][0]);
         snprintf(json, sizeof json, "{\"value\":%s}", scalars[i][1]);
@@ -91,9 +90,8 @@ static void test_yaml__types_are_those_of_the_core_schema(void **state)
     }
 }
 
-static void test_yaml__versions_stay_texts(void **state)
+static void test_yaml__versions_stay_texts(void **)
 {
-    (void)state;
     expect("{min: 2, is: True, tag: 1.10}", "{\"is\":true,\"min\":2,\"tag\":\"1.10\"}");
     expect("require: {version: 1.10, build: 007, ok: True}\ndeny: [1e3, 12]\n",
            "{\"deny\":[\"1e3\",\"12\"],"
@@ -104,9 +102,8 @@ static void test_yaml__versions_stay_texts(void **state)
            "{\"deny\":[{\"days\":2}],\"more\":{\"tags\":{\"keep\":5}},\"tags\":[\"1.0\",\"2\"]}");
 }
 
-static void test_yaml__json_is_read_as_json(void **state)
+static void test_yaml__json_is_read_as_json(void **)
 {
-    (void)state;
     expect("{\"a\": \"ship it? \\ud83d\\ude80\", \"b\": 1.5}",
            "{\"a\":\"ship it? \xf0\x9f\x9a\x80\",\"b\":1.5}");
     expect("\xef\xbb\xbf\n{\n\t\"a\": 1}\n", "{\"a\":1}");
@@ -116,9 +113,8 @@ static void test_yaml__json_is_read_as_json(void **state)
     expect_error(BYTES_LITERAL("{a: 1,\n b: ]"), "line 2: ");
 }
 
-static void test_yaml__errors_name_the_line(void **state)
+static void test_yaml__errors_name_the_line(void **)
 {
-    (void)state;
     expect_error(BYTES_NONE, "the file is empty");
     expect_error(BYTES_LITERAL("# nothing\n"), "the file is empty");
     expect_error(BYTES_LITERAL("a: 1\nb: 2\na: 3\n"), "line 3: the key \"a\" appears twice");
@@ -134,11 +130,10 @@ static void test_yaml__errors_name_the_line(void **state)
     expect("--- \na: 1\n...\n---\n", "{\"a\":1}");
 }
 
-static void test_yaml__aliases_stand_for_what_they_name(void **state)
+static void test_yaml__aliases_stand_for_what_they_name(void **)
 {
     char text[2048] = "a0: &a0 [x, x, x, x, x, x, x, x, x]\n";
 
-    (void)state;
     expect("a: &x {b: 1}\nc: [*x, *x]\n", "{\"a\":{\"b\":1},\"c\":[{\"b\":1},{\"b\":1}]}");
     expect("a: &x 1\nb: *x\nc: &x 2\nd: *x\n", "{\"a\":1,\"b\":1,\"c\":2,\"d\":2}");
     expect_error(BYTES_LITERAL("a: &x [*x]\n"), "line 1: this alias");
@@ -152,14 +147,13 @@ static void test_yaml__aliases_stand_for_what_they_name(void **state)
 }
 
 /* `caisson config export` writes such files for many thousand users. */
-static void test_yaml__a_long_text_may_have_more_values(void **state)
+static void test_yaml__a_long_text_may_have_more_values(void **)
 {
     const size_t n = YAML_VALUES_MAX + 1;
     struct reason why = {""};
     struct buffer text;
     json_t *value;
 
-    (void)state;
     buffer_init(&text, n * 8);
     for (size_t i = 0; i < n; i++) {
         buffer_append_string(&text, "- pull\n");
@@ -170,12 +164,11 @@ static void test_yaml__a_long_text_may_have_more_values(void **state)
     buffer_release(&text);
 }
 
-static void test_yaml__aliases_count_as_the_text_that_they_repeat(void **state)
+static void test_yaml__aliases_count_as_the_text_that_they_repeat(void **)
 {
     struct buffer text;
     json_t *value;
 
-    (void)state;
     buffer_init(&text, TEXT_MAX);
     buffer_print(&text, "a: &a x%0*d\nb: &b [*a, *a]\nc:\n", 64 * 1024, 0);
     for (int i = 0; i < 126; i++) {
@@ -189,13 +182,12 @@ static void test_yaml__aliases_count_as_the_text_that_they_repeat(void **state)
     buffer_release(&text);
 }
 
-static void test_yaml__each_of_many_aliases_finds_its_anchor(void **state)
+static void test_yaml__each_of_many_aliases_finds_its_anchor(void **)
 {
     const size_t n = 30000;
     struct buffer text;
     json_t *value;
 
-    (void)state;
     buffer_init(&text, TEXT_MAX);
     for (size_t i = 0; i < n; i++) {
         buffer_print(&text, "- &a%zu %zu\n- *a%zu\n", i, i, i / 2);
@@ -328,11 +320,10 @@ static enum error read_json(struct bytes text, json_t **out, struct reason *why)
     return json_parse(text, TEXT_MAX, out, why);
 }
 
-static void test_readers__what_is_written_reads_the_same(void **state)
+static void test_readers__what_is_written_reads_the_same(void **)
 {
     struct buffer text;
 
-    (void)state;
     buffer_init(&text, TEXT_MAX);
     for (unsigned i = 0; i < 3000; i++) {
         json_t *value = json_object();
@@ -352,13 +343,12 @@ static void test_readers__what_is_written_reads_the_same(void **state)
 }
 
 /* Whatever is cut or exchanged, it ends with a value or a sentence. */
-static void test_readers__damaged_texts_are_refused_with_a_sentence(void **state)
+static void test_readers__damaged_texts_are_refused_with_a_sentence(void **)
 {
     enum error (*const readers[])(struct bytes, json_t **, struct reason *) = {read_json,
                                                                                yaml_to_json};
     struct buffer text;
 
-    (void)state;
     buffer_init(&text, TEXT_MAX);
     for (unsigned i = 0; i < 2000; i++) {
         json_t *value = json_object(), *found;
@@ -382,7 +372,7 @@ static void test_readers__damaged_texts_are_refused_with_a_sentence(void **state
     buffer_release(&text);
 }
 
-static void test_yaml__characters_that_nobody_sees_are_named(void **state)
+static void test_yaml__characters_that_nobody_sees_are_named(void **)
 {
     static const char *const cases[][2] = {
         {"a:\n\tb: 1\n", "line 2: column 1 has a tab"},
@@ -402,7 +392,6 @@ static void test_yaml__characters_that_nobody_sees_are_named(void **state)
         {"# f\xfcr\n", "line 1, column 4 has a byte that is not UTF-8"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         expect_error(bytes_of_string(cases[i][0]), cases[i][1]);
     }

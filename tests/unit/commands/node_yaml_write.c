@@ -36,7 +36,7 @@ static void check_same(const char *json)
     json_decref(back);
 }
 
-static void test_yaml_write__is_read_as_it_was(void **state)
+static void test_yaml_write__is_read_as_it_was(void **)
 {
     static const char *const values[] = {
         "{\"quotas\": []}",
@@ -56,15 +56,13 @@ static void test_yaml_write__is_read_as_it_was(void **state)
         "{\"value\": 7.0}",
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
         check_same(values[i]);
     }
 }
 
-static void test_yaml_write__keeps_every_character(void **state)
+static void test_yaml_write__keeps_every_character(void **)
 {
-    (void)state;
     for (unsigned start = 0; start <= 0xffff; start += 0x100) {
         struct buffer json;
 
@@ -82,14 +80,13 @@ static void test_yaml_write__keeps_every_character(void **state)
     }
 }
 
-static void test_yaml_write__is_for_people(void **state)
+static void test_yaml_write__is_for_people(void **)
 {
     struct buffer text =
         written("{\"groups\": [{\"members\": [\"ann\", \"ci\"], \"name\": \"web\", "
                 "\"bindings\": [{\"actions\": [\"pull\"], \"repositories\": "
                 "\"dev/**\"}]}]}");
 
-    (void)state;
     assert_string_equal(buffer_string(&text), "groups:\n"
                                               "  - name: web\n"
                                               "    members: [ann, ci]\n"
@@ -99,7 +96,7 @@ static void test_yaml_write__is_for_people(void **state)
     buffer_release(&text);
 }
 
-static void test_yaml_write__takes_any_value(void **state)
+static void test_yaml_write__takes_any_value(void **)
 {
     static const char *const pairs[][2] = {
         {"{}", "{}\n"},
@@ -109,7 +106,6 @@ static void test_yaml_write__takes_any_value(void **state)
         {"[{\"a\": 1, \"b\": 2}, [3], \"x\"]", "- a: 1\n  b: 2\n-\n  - 3\n- x\n"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
         struct buffer text = written(pairs[i][0]);
 

@@ -117,13 +117,12 @@ static bool has_user(struct catalog_fixture *fixture, const char *name)
     return is_there;
 }
 
-static void test_bundle__later_commands_see_earlier_ones(void **state)
+static void test_bundle__later_commands_see_earlier_ones(void **)
 {
     struct catalog_fixture fixture;
     struct buffer commands[3];
     struct bytes bodies[3];
 
-    (void)state;
     begin(&fixture);
     commands[0] = user_named(&fixture, "ann");
     commands[1] = group_of(&fixture, "web", "ann");
@@ -155,7 +154,7 @@ static void expect_members(struct catalog_fixture *fixture, const char *name, st
     catalog_read_end(&txn);
 }
 
-static void test_bundle__users_leave_their_groups_together(void **state)
+static void test_bundle__users_leave_their_groups_together(void **)
 {
     const struct bytes all = BYTES_LITERAL("\x93\xa3"
                                            "ann\xa3"
@@ -164,7 +163,6 @@ static void test_bundle__users_leave_their_groups_together(void **state)
     struct catalog_fixture fixture;
     struct buffer commands[5];
 
-    (void)state;
     begin(&fixture);
     commands[0] = user_named(&fixture, "ann");
     commands[1] = user_named(&fixture, "bob");
@@ -188,14 +186,13 @@ static void test_bundle__users_leave_their_groups_together(void **state)
     fixture_end(&fixture);
 }
 
-static void test_bundle__one_that_is_refused_undoes_all(void **state)
+static void test_bundle__one_that_is_refused_undoes_all(void **)
 {
     struct catalog_fixture fixture;
     struct buffer commands[3];
     const char *why;
     uint64_t seen;
 
-    (void)state;
     begin(&fixture);
     seen = seen_now(&fixture);
     commands[0] = user_named(&fixture, "ann");
@@ -209,14 +206,13 @@ static void test_bundle__one_that_is_refused_undoes_all(void **state)
     fixture_end(&fixture);
 }
 
-static void test_bundle__an_earlier_view_is_refused(void **state)
+static void test_bundle__an_earlier_view_is_refused(void **)
 {
     struct catalog_fixture fixture;
     struct buffer command;
     const char *why;
     uint64_t seen;
 
-    (void)state;
     begin(&fixture);
     seen = seen_now(&fixture);
     command = quota_on(&fixture, "dev/**");
@@ -234,13 +230,12 @@ static void test_bundle__an_earlier_view_is_refused(void **state)
     fixture_end(&fixture);
 }
 
-static void test_bundle__carries_settings_only(void **state)
+static void test_bundle__carries_settings_only(void **)
 {
     struct catalog_fixture fixture;
     struct command_id id;
     struct buffer command, inner;
 
-    (void)state;
     begin(&fixture);
     command = fixture_command();
     id = fixture_id(&fixture);
@@ -263,7 +258,7 @@ struct told {
     bool is_admin;
 };
 
-static void test_bundle__the_trail_has_each_change_once(void **state)
+static void test_bundle__the_trail_has_each_change_once(void **)
 {
     struct catalog_fixture fixture;
     struct told told = {};
@@ -271,7 +266,6 @@ static void test_bundle__the_trail_has_each_change_once(void **state)
     struct audit_record record;
     struct catalog_txn txn;
 
-    (void)state;
     begin(&fixture);
     commands[0] = user_named(&fixture, "ann");
     commands[1] = quota_on(&fixture, "dev/**");
@@ -289,12 +283,11 @@ static void test_bundle__the_trail_has_each_change_once(void **state)
     fixture_end(&fixture);
 }
 
-static void test_bundle__users_leave_a_group_in_any_order(void **state)
+static void test_bundle__users_leave_a_group_in_any_order(void **)
 {
     struct catalog_fixture fixture;
     struct buffer commands[4];
 
-    (void)state;
     begin(&fixture);
     commands[0] = user_named(&fixture, "x");
     commands[1] = user_named(&fixture, "y");

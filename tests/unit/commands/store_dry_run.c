@@ -20,9 +20,8 @@ static struct buffer quota_on(struct catalog_fixture *fixture, const char *glob,
     return command;
 }
 
-static void inspect_nothing(struct catalog_txn *txn, json_t *difference)
+static void inspect_nothing(struct catalog_txn *, json_t *difference)
 {
-    (void)txn;
     (void)difference;
 }
 
@@ -45,7 +44,7 @@ static enum error try_command(struct catalog_fixture *fixture, const struct buff
     return result.error;
 }
 
-static void test_try__shows_what_differs_and_tells_no_reader(void **state)
+static void test_try__shows_what_differs_and_tells_no_reader(void **)
 {
     struct catalog_fixture fixture;
     struct buffer command;
@@ -54,7 +53,6 @@ static void test_try__shows_what_differs_and_tells_no_reader(void **state)
                                             "before", "max_tags", 1, "after", "max_tags", 2);
     uint64_t last;
 
-    (void)state;
     fixture_init(&fixture);
     command = quota_on(&fixture, "dev/**", 1);
     assert_int_equal(fixture_apply(&fixture, &command), OK);
@@ -73,12 +71,11 @@ static void test_try__shows_what_differs_and_tells_no_reader(void **state)
     fixture_end(&fixture);
 }
 
-static void test_try__waits_for_entries_that_follow_each_other(void **state)
+static void test_try__waits_for_entries_that_follow_each_other(void **)
 {
     struct catalog_fixture fixture;
     struct buffer command, tried;
 
-    (void)state;
     fixture_init(&fixture);
     tried = quota_on(&fixture, "c/**", 1);
     fixture.is_followed = true;
@@ -94,13 +91,12 @@ static void test_try__waits_for_entries_that_follow_each_other(void **state)
 }
 
 /* Two catalogs get the same commands, and one of them a dry run before each. */
-static void test_try__foretells_the_result_and_changes_no_later_state(void **state)
+static void test_try__foretells_the_result_and_changes_no_later_state(void **)
 {
     struct catalog_fixture tried, plain;
     char hashes[2][65];
     struct fuzz fuzz;
 
-    (void)state;
     fixture_init(&tried);
     fixture_init(&plain);
     fixture_set_level(&tried, LEVEL_7);
@@ -138,12 +134,11 @@ static enum error put_quota_having_seen(struct catalog_fixture *fixture, uint64_
     return fixture_apply(fixture, &command);
 }
 
-static void test_seen__only_a_change_of_settings_refuses_the_command(void **state)
+static void test_seen__only_a_change_of_settings_refuses_the_command(void **)
 {
     struct catalog_fixture fixture;
     uint64_t seen;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_7);
     seen = fixture.index;
@@ -154,7 +149,7 @@ static void test_seen__only_a_change_of_settings_refuses_the_command(void **stat
     fixture_end(&fixture);
 }
 
-static void test_try__shows_the_outside_groups_of_a_group(void **state)
+static void test_try__shows_the_outside_groups_of_a_group(void **)
 {
     const struct identity_provider provider = {
         .name = text_of("corp"), .kind = PROVIDER_DIRECTORY, .settings = text_of("{}")};
@@ -168,7 +163,6 @@ static void test_try__shows_the_outside_groups_of_a_group(void **state)
     struct command_id id;
     json_t *difference;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_7);
     id = fixture_id(&fixture);

@@ -43,11 +43,8 @@ static struct bytes random_glob(char text[TEXT_MAX])
     return random_text(text, "ab-c/**", 7);
 }
 
-static void apply_step(const struct command_context *context, struct unpacker *body,
-                       struct outcome *outcome)
+static void apply_step(const struct command_context *context, struct unpacker *, struct outcome *)
 {
-    (void)body;
-    (void)outcome;
     step(context->txn);
 }
 
@@ -110,9 +107,8 @@ static void compare_walks(struct catalog_txn *txn)
     }
 }
 
-static void test_matches__equal_the_plain_walk_while_the_table_changes(void **state)
+static void test_matches__equal_the_plain_walk_while_the_table_changes(void **)
 {
-    (void)state;
     run_in_bundle(compare_walks);
 }
 
@@ -136,9 +132,8 @@ static void count_reads(struct catalog_txn *txn)
     (void)check_walk(txn, text_of("*/team7/**"));
 }
 
-static void test_matches__many_globs_without_a_prefix_share_a_few_walks(void **state)
+static void test_matches__many_globs_without_a_prefix_share_a_few_walks(void **)
 {
-    (void)state;
     run_in_bundle(count_reads);
 }
 
@@ -166,9 +161,8 @@ static void compare_globs(struct catalog_txn *txn)
     table_delete_under(txn, TABLE_CACHES, BYTES_NONE);
 }
 
-static void test_globs__of_a_name_equal_the_plain_walk(void **state)
+static void test_globs__of_a_name_equal_the_plain_walk(void **)
 {
-    (void)state;
     run_in_bundle(compare_globs);
 }
 
@@ -257,9 +251,8 @@ static void compare_rules(struct catalog_txn *txn)
     table_delete_under(txn, TABLE_CACHES, BYTES_NONE);
 }
 
-static void test_rules__and_released_caches_equal_the_plain_walk(void **state)
+static void test_rules__and_released_caches_equal_the_plain_walk(void **)
 {
-    (void)state;
     run_in_bundle(compare_rules);
 }
 

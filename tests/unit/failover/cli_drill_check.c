@@ -56,11 +56,10 @@ static void assert_passes(const struct drill_check *check)
     assert_string_equal(check->first, "");
 }
 
-static void test_drill_check__what_is_in_order_passes(void **state)
+static void test_drill_check__what_is_in_order_passes(void **)
 {
     struct drill_check check;
 
-    (void)state;
     check = JUDGE(READ(0, 1, 0), PUSHED(2, 4, 1), READ(5, 6, 1), PUSHED(7, 9, 2), FINAL(10, 11, 2));
     assert_passes(&check);
     /* Overlapping writes in either order, as long as all readers agree. */
@@ -72,11 +71,10 @@ static void test_drill_check__what_is_in_order_passes(void **state)
     assert_passes(&check);
 }
 
-static void test_drill_check__what_had_no_answer_may_happen_late_or_never(void **state)
+static void test_drill_check__what_had_no_answer_may_happen_late_or_never(void **)
 {
     struct drill_check check;
 
-    (void)state;
     check = JUDGE(PUSHED(0, 1, 1), UNANSWERED(2, 5, 2), READ(6, 7, 1), READ(8, 9, 2));
     assert_passes(&check);
     check = JUDGE(PUSHED(0, 1, 1), UNANSWERED(2, 5, 2), READ(6, 7, 1), FINAL(8, 9, 1));
@@ -87,12 +85,11 @@ static void test_drill_check__what_had_no_answer_may_happen_late_or_never(void *
     assert_int_equal(check.broken, 1);
 }
 
-static void test_drill_check__a_stale_read_is_seen(void **state)
+static void test_drill_check__a_stale_read_is_seen(void **)
 {
     struct drill_check check =
         JUDGE(PUSHED(0, 1, 1), PUSHED(2, 3, 2), READ(4, 5, 1), READ(6, 7, 2));
 
-    (void)state;
     assert_false(drill_check_passed(&check));
     assert_int_equal(check.stale, 1);
     assert_int_equal(check.lost, 0);
@@ -100,55 +97,50 @@ static void test_drill_check__a_stale_read_is_seen(void **state)
     assert_non_null(strstr(check.first, "read of canary-0 at node 1"));
 }
 
-static void test_drill_check__a_lost_write_is_seen(void **state)
+static void test_drill_check__a_lost_write_is_seen(void **)
 {
     struct drill_check check = JUDGE(PUSHED(0, 1, 1), PUSHED(2, 3, 2), FINAL(4, 5, 1));
 
-    (void)state;
     assert_int_equal(check.lost, 1);
     assert_int_equal(check.stale, 0);
     check = JUDGE(PUSHED(0, 1, 1), FINAL(4, 5, DRILL_VALUE_ABSENT));
     assert_int_equal(check.lost, 1);
 }
 
-static void test_drill_check__time_does_not_run_backwards_between_nodes(void **state)
+static void test_drill_check__time_does_not_run_backwards_between_nodes(void **)
 {
     /* Two nodes, one push that overlaps both reads: the second reader must not see less. No simple
      * rule sees this one, only the search does. */
     struct drill_check check =
         JUDGE(PUSHED(0, 1, 1), PUSHED(2, 20, 2), READ(3, 4, 2), READ(5, 6, 1));
 
-    (void)state;
     assert_int_equal(check.stale, 0);
     assert_int_equal(check.broken, 1);
     assert_false(drill_check_passed(&check));
 }
 
-static void test_drill_check__two_swaps_cannot_both_win(void **state)
+static void test_drill_check__two_swaps_cannot_both_win(void **)
 {
     struct drill_check check = JUDGE(PUSHED(0, 1, 1), SWAPPED(2, 8, 1, 2), SWAPPED(3, 9, 1, 3));
 
-    (void)state;
     assert_int_equal(check.broken, 1);
     check = JUDGE(PUSHED(0, 1, 1), SWAPPED(2, 8, 1, 2), SWAPPED(3, 9, 2, 3));
     assert_passes(&check);
 }
 
-static void test_drill_check__a_value_that_nobody_wrote_is_seen(void **state)
+static void test_drill_check__a_value_that_nobody_wrote_is_seen(void **)
 {
     struct drill_check check = JUDGE(PUSHED(0, 1, 1), READ(2, 3, 7));
 
-    (void)state;
     assert_int_equal(check.broken, 1);
 }
 
-static void test_drill_check__a_list_must_have_what_was_acknowledged(void **state)
+static void test_drill_check__a_list_must_have_what_was_acknowledged(void **)
 {
     struct drill_check check = JUDGE({DRILL_LIST, 0, 1, 0, 0, DRILL_DONE, false}, PUSHED(0, 3, 1),
                                      {DRILL_LIST, 2, 5, 0, 0, DRILL_DONE, false},
                                      {DRILL_LIST, 4, 5, 1, 0, DRILL_DONE, false});
 
-    (void)state;
     assert_passes(&check);
     check = JUDGE(PUSHED(0, 3, 1), {DRILL_LIST, 4, 5, 0, 0, DRILL_DONE, false});
     assert_int_equal(check.stale, 1);
@@ -181,11 +173,10 @@ static void make_history(struct drill_history *history, unsigned seed, size_t n)
     }
 }
 
-static void test_drill_check__long_histories_are_judged(void **state)
+static void test_drill_check__long_histories_are_judged(void **)
 {
     unsigned caught = 0;
 
-    (void)state;
     for (unsigned seed = 1; seed <= SEEDS_OF(20u); seed++) {
         struct drill_history history;
         struct drill_check check;
@@ -208,11 +199,10 @@ static void test_drill_check__long_histories_are_judged(void **state)
     assert_int_equal(caught, SEEDS_OF(20u));
 }
 
-static void test_drill_search__too_many_states_are_not_a_pass(void **state)
+static void test_drill_search__too_many_states_are_not_a_pass(void **)
 {
     struct drill_operation operations[21];
 
-    (void)state;
     for (size_t i = 0; i < 20; i++) {
         operations[i] = (struct drill_operation){
             .kind = DRILL_PUSH, .from_us = i, .to_us = 1000, .value = i + 1};

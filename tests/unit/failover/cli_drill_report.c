@@ -56,12 +56,11 @@ static uint64_t write_gap_ms(const struct drill_history *history, uint64_t from_
     return (gap.to_us - gap.from_us) / 1000;
 }
 
-static void test_drill_measure__a_gap_belongs_to_the_step_in_which_it_ends(void **state)
+static void test_drill_measure__a_gap_belongs_to_the_step_in_which_it_ends(void **)
 {
     struct drill_history history;
     struct drill_span reads;
 
-    (void)state;
     fill(&history);
     add(&history, DRILL_PUSH_LAYER, DRILL_DONE, 990, 1000, 0); /* It writes no tag. */
     assert_int_equal(write_gap_ms(&history, 0, 2000, true), 1500);
@@ -74,12 +73,11 @@ static void test_drill_measure__a_gap_belongs_to_the_step_in_which_it_ends(void 
     drill_history_release(&history);
 }
 
-static void test_drill_measure__errors_are_expected_only_where_and_while_it_was_broken(void **state)
+static void test_drill_measure__errors_are_expected_only_where_and_while_it_was_broken(void **)
 {
     const struct drill_span all = {0, 2000000};
     struct drill_history history;
 
-    (void)state;
     fill(&history); /* One fails at node 0, from 210 to 900 ms. */
     drill_expect_errors(&history, 1, all);
     drill_expect_errors(&history, 0, (struct drill_span){0, 0});
@@ -93,14 +91,13 @@ static void test_drill_measure__errors_are_expected_only_where_and_while_it_was_
     drill_history_release(&history);
 }
 
-static void test_drill_measure__counts_and_percentiles(void **state)
+static void test_drill_measure__counts_and_percentiles(void **)
 {
     struct drill_timeline timeline;
     struct drill_history history;
     struct drill_counts counts;
     uint64_t writes = 0;
 
-    (void)state;
     fill(&history);
     drill_count(&history, &counts);
     assert_int_equal(counts.writes, 4);
@@ -172,9 +169,8 @@ static bool proves(enum drill_fault fault, unsigned sign, bool is_elected, size_
     return error == OK;
 }
 
-static void test_drill_proof__each_kind_needs_its_own_signs(void **state)
+static void test_drill_proof__each_kind_needs_its_own_signs(void **)
 {
-    (void)state;
     for (enum drill_fault fault = 0; fault < DRILL_FAULT_N; fault++) {
         if (fault == DRILL_SWITCH_OVER || fault == DRILL_TAKE_OVER) { /* They have no signs. */
             continue;
@@ -197,13 +193,12 @@ static void test_drill_proof__each_kind_needs_its_own_signs(void **state)
     assert_false(proves(DRILL_HANG_DISK, DRILL_SIGN_DISK_BAD, false, 3));
 }
 
-static void test_drill_report__a_step_without_proof_is_no_pass(void **state)
+static void test_drill_report__a_step_without_proof_is_no_pass(void **)
 {
     const struct drill_limits wide = {UINT64_MAX, UINT64_MAX, UINT64_MAX};
     json_t *reports[] = {make_report_of(&wide, 6, 0, NULL, true),
                          make_report_of(&wide, 6, 0, "away", false)};
 
-    (void)state;
     for (size_t i = 0; i < 2; i++) {
         assert_false(drill_report_passed(reports[i]));
         assert_true(json_is_false(json_object_get(reports[i], "proven")));
@@ -211,24 +206,22 @@ static void test_drill_report__a_step_without_proof_is_no_pass(void **state)
     }
 }
 
-static void test_drill_report__what_could_not_be_read_is_no_pass(void **state)
+static void test_drill_report__what_could_not_be_read_is_no_pass(void **)
 {
     const struct drill_limits wide = {UINT64_MAX, UINT64_MAX, UINT64_MAX};
     json_t *report = make_report_of(&wide, 6, 1, "away", true);
 
-    (void)state;
     assert_false(drill_report_passed(report));
     assert_true(drill_report_is_safe(report)); /* Nobody knows that anything is lost. */
     json_decref(report);
 }
 
-static void test_drill_report__the_result_keeps_the_limits(void **state)
+static void test_drill_report__the_result_keeps_the_limits(void **)
 {
     const struct drill_limits wide = {UINT64_MAX, UINT64_MAX, UINT64_MAX};
     const struct drill_limits narrow = {1499, UINT64_MAX, 0};
     json_t *report = make_report(&wide, 6);
 
-    (void)state;
     assert_true(drill_report_passed(report));
     assert_true(drill_report_is_safe(report));
     assert_int_equal(json_member_int(report, "write_gap_ms", 0), 1500);
@@ -245,13 +238,12 @@ static void test_drill_report__the_result_keeps_the_limits(void **state)
     json_decref(report);
 }
 
-static void test_drill_report__pages_escape_what_others_wrote(void **state)
+static void test_drill_report__pages_escape_what_others_wrote(void **)
 {
     const struct drill_limits limits = {3000, 1000, 5};
     json_t *report = make_report(&limits, 6);
     struct buffer text;
 
-    (void)state;
     buffer_init(&text, (size_t)1 << 20);
     drill_report_html(report, &text);
     assert_int_equal(buffer_status(&text), OK);
@@ -267,7 +259,7 @@ static void test_drill_report__pages_escape_what_others_wrote(void **state)
 }
 
 /* A report that comes from elsewhere may hold anything. */
-static void test_drill_report__strange_documents_do_no_harm(void **state)
+static void test_drill_report__strange_documents_do_no_harm(void **)
 {
     static const char *const documents[] = {
         "{}", "[]", "{\"steps\":[1,{}],\"events\":[null,{\"what\":\"leader\"}],\"nodes\":[3]}",
@@ -276,7 +268,6 @@ static void test_drill_report__strange_documents_do_no_harm(void **state)
         "{\"duration_ms\":9223372036854775807,\"steps\":[{\"from_ms\":-9223372036854775808,"
         "\"healed_ms\":5}],\"error_classes\":{\"a\":\"b\"}}"};
 
-    (void)state;
     for (size_t i = 0; i < sizeof documents / sizeof documents[0]; i++) {
         struct buffer text;
         json_t *report;

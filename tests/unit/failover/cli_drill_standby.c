@@ -41,14 +41,13 @@ static struct drill_setup setup_of(bool with_standby)
     return setup;
 }
 
-static void test_drill_standby__its_members_come_last_and_only_on_request(void **state)
+static void test_drill_standby__its_members_come_last_and_only_on_request(void **)
 {
     struct drill_setup setup = setup_of(false);
     const struct drill_faults injector = {.setup = &setup, .hook = "true"};
     char names[DRILL_NAMES_SIZE];
     struct reason why;
 
-    (void)state;
     assert_string_equal(drill_nodes_text(&setup, DRILL_ALL_NODES, names), "one, two");
     assert_int_equal(drill_faults_can(&injector, DRILL_STANDBY, &why), ERROR_UNSUPPORTED);
     assert_int_equal(drill_faults_can(&injector, DRILL_SWITCH_OVER, &why), ERROR_UNSUPPORTED);
@@ -78,9 +77,8 @@ static bool expect_output(const char *output, const char *refusal)
 #define REPORT(node, from, index, rest)                                                            \
     "{\"report\":{\"node\":\"" node "\",\"from\":\"" from "\",\"last_index\":" index rest "}}"
 
-static void test_drill_standby__only_a_fresh_report_of_that_node_counts(void **state)
+static void test_drill_standby__only_a_fresh_report_of_that_node_counts(void **)
 {
-    (void)state;
     assert_false(expect_output(REPORT("far", "c1", "50", ",\"damage\":null"), NULL));
     assert_false(expect_output("", "printed no report"));
     assert_false(expect_output(REPORT("one", "c1", "50", ""), "printed no report"));
@@ -92,9 +90,8 @@ static void test_drill_standby__only_a_fresh_report_of_that_node_counts(void **s
                       "did not find a file"));
 }
 
-static void test_drill_standby__a_real_recovery_is_recognized(void **state)
+static void test_drill_standby__a_real_recovery_is_recognized(void **)
 {
-    (void)state;
     assert_true(expect_output("{\"report\":{},\"token\":\"t\"}", "lacks --dry-run"));
     assert_true(expect_output("...\nJoin token, not shown again:  t\n", "lacks --dry-run"));
 }
@@ -143,12 +140,11 @@ static void expect_report(struct drill_step step, bool has_error, bool passes, c
     free(result);
 }
 
-static void test_drill_standby__it_passes_within_both_limits_and_without_errors(void **state)
+static void test_drill_standby__it_passes_within_both_limits_and_without_errors(void **)
 {
     const struct drill_step good = good_step(DRILL_STANDBY);
     struct drill_step step = good;
 
-    (void)state;
     expect_report(good, false, true, "rehearsed  2000 ms (limit 2000 ms)",
                   "recovery time, rehearsed");
     expect_report(good, true, false, "1 request failed at the active site", "recovery point");
@@ -165,21 +161,19 @@ static void test_drill_standby__it_passes_within_both_limits_and_without_errors(
     expect_report(step, false, false, "point            unknown", "not every fault");
 }
 
-static void test_drill_standby__a_switch_over_must_return(void **state)
+static void test_drill_standby__a_switch_over_must_return(void **)
 {
     struct drill_step step = good_step(DRILL_SWITCH_OVER);
 
-    (void)state;
     expect_report(step, false, true, "took 5 ms, and the way back 7 ms", "the way back 7 ms");
     step.back_us = 0;
     expect_report(step, false, false, "did not prove a switch-over", "did not prove a switch-over");
 }
 
-static void test_drill_standby__a_take_over_has_both_limits(void **state)
+static void test_drill_standby__a_take_over_has_both_limits(void **)
 {
     struct drill_step step = good_step(DRILL_TAKE_OVER);
 
-    (void)state;
     step.take_over = (struct drill_take_over){
         .killed_us = 1000, .served_us = 2001000, .n_images = 12, .n_late = 3, .lag_us = 1000000};
     expect_report(step, false, true, "Longest without a write   2000 ms",

@@ -42,9 +42,8 @@ static void expect(const char *layout, enum drill_fault fault, const char *zone,
     assert_true(refusal == NULL || strstr(why.text, refusal) != NULL);
 }
 
-static void test_drill_zone__a_foreseeable_outage_is_refused(void **state)
+static void test_drill_zone__a_foreseeable_outage_is_refused(void **)
 {
-    (void)state;
     expect("ABCabc", DRILL_ZONE, NULL, NULL);
     expect("ABCAB", DRILL_ZONE, NULL, NULL);
     expect("ABCaaaa", DRILL_ZONE, NULL, NULL);
@@ -56,21 +55,19 @@ static void test_drill_zone__a_foreseeable_outage_is_refused(void **state)
     expect("AABbccc", DRILL_ZONE, "a", "cannot lose the zone a: 1 of its 3 voters");
 }
 
-static void test_drill_zone__a_handover_needs_a_second_voter(void **state)
+static void test_drill_zone__a_handover_needs_a_second_voter(void **)
 {
-    (void)state;
     expect("Abc", DRILL_HANDOVER, NULL, "a second node that votes");
     expect("ABc", DRILL_HANDOVER, NULL, NULL);
 }
 
-static void test_drill_zone__all_nodes_of_the_zone_are_chosen(void **state)
+static void test_drill_zone__all_nodes_of_the_zone_are_chosen(void **)
 {
     struct drill_setup setup = setup_of("ABCabc", NULL);
     char names[DRILL_NAMES_SIZE];
     struct reason why;
     uint32_t nodes;
 
-    (void)state;
     assert_int_equal(drill_zone_choose(&setup, 1, &nodes, &why), OK);
     assert_string_equal(drill_nodes_text(&setup, nodes, names), "node-2, node-5");
     setup.zone = "c";
@@ -85,9 +82,8 @@ static bool stayed_away(uint64_t answered_us, uint64_t silent_us)
     return drill_stayed_away(&sightings, 100, 200);
 }
 
-static void test_drill_zone__a_node_must_be_silent_for_the_whole_test(void **state)
+static void test_drill_zone__a_node_must_be_silent_for_the_whole_test(void **)
 {
-    (void)state;
     assert_true(stayed_away(99, 200));
     assert_false(stayed_away(150, 300)); /* It came back in between. */
     assert_false(stayed_away(99, 199));  /* Nobody has asked it since. */
@@ -123,9 +119,8 @@ static void expect_report(size_t layers_verified, bool passes, const char *sente
     free(result);
 }
 
-static void test_drill_zone__the_report_needs_verified_layers(void **state)
+static void test_drill_zone__the_report_needs_verified_layers(void **)
 {
-    (void)state;
     expect_report(7, true, "While zone a (node-1, <i>?) was down");
     expect_report(0, false, "did not prove that the cluster works without zone a (node-1, <i>?)");
 }

@@ -74,9 +74,8 @@ static void play_outage(struct view *view, unsigned *seed)
     }
 }
 
-static void test_far_fetch__no_outage_makes_a_second_member_fetch(void **state)
+static void test_far_fetch__no_outage_makes_a_second_member_fetch(void **)
 {
-    (void)state;
     for (unsigned i = 1; i <= 500; i++) {
         unsigned seed = i;
         struct view view;
@@ -88,7 +87,7 @@ static void test_far_fetch__no_outage_makes_a_second_member_fetch(void **state)
     }
 }
 
-static void test_far_fetch__a_member_that_stays_unable_is_passed_over(void **state)
+static void test_far_fetch__a_member_that_stays_unable_is_passed_over(void **)
 {
     static const struct {
         enum member_health health;
@@ -101,7 +100,6 @@ static void test_far_fetch__a_member_that_stays_unable_is_passed_over(void **sta
         {HEALTH_UNKNOWN, FAR_SET, 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct view view;
 

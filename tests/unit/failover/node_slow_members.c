@@ -3,11 +3,10 @@
 #include "node/content/slow_members.h"
 #include "tests/lib/test.h"
 
-static void test_slow__is_known_for_a_while(void **state)
+static void test_slow__is_known_for_a_while(void **)
 {
     struct slow_members slow = {};
 
-    (void)state;
     assert_true(slow_members_rate(&slow, 7, 1000) == UINT64_MAX);
     slow_members_note(&slow, 7, 500, 1000);
     slow_members_note(&slow, 8, 0, 1000);
@@ -19,11 +18,10 @@ static void test_slow__is_known_for_a_while(void **state)
     assert_int_equal(slow_members_rate(&slow, 7, 1000 + SLOW_MEMBER_MS), 900);
 }
 
-static void test_slow__the_oldest_makes_room(void **state)
+static void test_slow__the_oldest_makes_room(void **)
 {
     struct slow_members slow = {};
 
-    (void)state;
     for (uint64_t member = 1; member <= MEMBERS_MAX + 1; member++) {
         slow_members_note(&slow, member, member, 1000 + member);
     }

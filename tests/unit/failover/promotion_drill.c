@@ -104,12 +104,11 @@ static void test_signing_key__has_a_limit_of_former_keys(void **state)
     assert_int_equal(fixture_signing_key(fixture, command_signing_key_rotate, key), OK);
 }
 
-static void test_signing_key__cannot_be_replaced_below_its_level(void **state)
+static void test_signing_key__cannot_be_replaced_below_its_level(void **)
 {
     struct catalog_fixture fixture;
     uint8_t key[SIGNATURE_KEY_SIZE];
 
-    (void)state;
     shop_open_at(&fixture, LEVEL_9 - 1);
     make_key(&fixture, key);
     assert_int_equal(fixture_signing_key(&fixture, command_signing_key_prepare, key),
@@ -326,7 +325,7 @@ static const char *attempt_rollback(struct catalog_fixture *fixture, const char 
     return result.code;
 }
 
-static void test_gates__that_a_take_over_closes_still_allow_a_rollback(void **state)
+static void test_gates__that_a_take_over_closes_still_allow_a_rollback(void **)
 {
     /* The cluster has two nodes, an empty standby site, and only a drill of another cluster. */
     static const struct {
@@ -342,7 +341,6 @@ static void test_gates__that_a_take_over_closes_still_allow_a_rollback(void **st
          "REPLICAS_UNPROVEN"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct catalog_fixture fixture;
         uint8_t key[SIGNATURE_KEY_SIZE];

@@ -16,7 +16,7 @@
 #define HUNG   {HEALTH_DISK_HANGS, 9000, 500, false}
 #define SLOW   {HEALTH_DISK_SLOW, 8000, 500, false}
 
-static void test_decide__a_slow_disk_is_sick_only_beside_better_ones(void **state)
+static void test_decide__a_slow_disk_is_sick_only_beside_better_ones(void **)
 {
     static const struct {
         uint64_t wait_ms, behind_ms;
@@ -44,7 +44,6 @@ static void test_decide__a_slow_disk_is_sick_only_beside_better_ones(void **stat
         {6000, 12000, {SLOW, SLOW}, HEALTH_DISK_SLOW, false, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         const struct health_evidence evidence = {.stall_ms = HEALTH_STALL_MS,
                                                  .disk_wait_ms = cases[i].wait_ms,
@@ -63,7 +62,7 @@ static void test_decide__a_slow_disk_is_sick_only_beside_better_ones(void **stat
     }
 }
 
-static void test_decide__a_silent_worker_is_sick_only_beside_a_working_one(void **state)
+static void test_decide__a_silent_worker_is_sick_only_beside_a_working_one(void **)
 {
     static const struct {
         uint64_t silent_ms, wait_ms;
@@ -79,7 +78,6 @@ static void test_decide__a_silent_worker_is_sick_only_beside_a_working_one(void 
         {9000, 8000, 1, {HEALTH_DISK_SLOW, 8000, 500, true}, HEALTH_DISK_SLOW},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         const struct health_evidence evidence = {.stall_ms = HEALTH_STALL_MS,
                                                  .disk_wait_ms = cases[i].wait_ms,
@@ -96,12 +94,11 @@ static void test_decide__a_silent_worker_is_sick_only_beside_a_working_one(void 
     }
 }
 
-static void test_progress__an_earlier_version_is_judged_by_its_reports(void **state)
+static void test_progress__an_earlier_version_is_judged_by_its_reports(void **)
 {
     static struct consensus consensus = {.leader = 1, .raft.commit_index = 10};
     struct gossip_state before = {.id = 2};
 
-    (void)state;
     for (uint64_t second = 0; second <= 7; second++) {
         struct gossip_state heard = {
             .health = HEALTH_UNTOLD,
@@ -129,14 +126,13 @@ static bool has_full_report(void *data)
     return first.has_report && first.hears == 7;
 }
 
-static void test_report__reaches_the_others(void **state)
+static void test_report__reaches_the_others(void **)
 {
     struct member_report report = {.troubles = 6, .n_reached = 1, .fault = {7, 2, "refused"}};
     struct consensus_status status;
     struct member_status first;
     struct cluster cluster;
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 3);
     assert_false(first_as_seen_by(&cluster.nodes[1]).has_report);
@@ -155,13 +151,12 @@ static void test_report__reaches_the_others(void **state)
     cluster_close(&cluster);
 }
 
-static void test_status__an_old_one_proves_nothing(void **state)
+static void test_status__an_old_one_proves_nothing(void **)
 {
     struct consensus_status status;
     struct consensus *leader;
     struct cluster cluster;
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 3);
     leader = leader_of(&cluster)->consensus;
@@ -177,12 +172,11 @@ static void test_status__an_old_one_proves_nothing(void **state)
 }
 
 /* After a restore of all machines, the newest one reports its commit index, and then stops. */
-static void test_behind__an_entry_that_nobody_has_is_not_awaited(void **state)
+static void test_behind__an_entry_that_nobody_has_is_not_awaited(void **)
 {
     struct consensus *leader;
     struct cluster cluster;
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 3);
     leader = leader_of(&cluster)->consensus;
@@ -197,7 +191,7 @@ static bool is_vote_durable(void *data)
     return storage_vote_is_durable(data);
 }
 
-static void test_vote__is_told_only_once_it_is_durable(void **state)
+static void test_vote__is_told_only_once_it_is_durable(void **)
 {
     struct raft_message answer = {.type = RAFT_IO_REQUEST_VOTE_RESULT};
     struct raft_io_send request;
@@ -205,7 +199,6 @@ static void test_vote__is_told_only_once_it_is_durable(void **state)
     struct cluster cluster;
     struct raft_io *io;
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 3);
     voter = follower_of(&cluster)->consensus;

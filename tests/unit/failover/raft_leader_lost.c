@@ -82,12 +82,11 @@ static bool both_follow(void *data)
            follows_with_three_voters(&cluster->nodes[2]);
 }
 
-static void test_leader_lost__a_killed_leader_is_replaced_at_once(void **state)
+static void test_leader_lost__a_killed_leader_is_replaced_at_once(void **)
 {
     struct cluster cluster;
     pid_t leader;
 
-    (void)state;
     cluster_open(&cluster);
     cluster.heartbeat_ms = HEARTBEAT_MS;
     cluster.election_timeout_ms = ELECTION_TIMEOUT_MS;
@@ -141,14 +140,13 @@ static void break_link(struct cluster *cluster, struct pair pair)
     assert_true(cluster_wait(cluster, follows_again, &pair, WAIT_MS));
 }
 
-static void test_leader_lost__a_broken_link_does_not_unseat_a_leader(void **state)
+static void test_leader_lost__a_broken_link_does_not_unseat_a_leader(void **)
 {
     struct cluster cluster;
     const struct raft *raft;
     struct node *leader;
     raft_term term;
 
-    (void)state;
     cluster_open(&cluster);
     cluster.heartbeat_ms = HEARTBEAT_MS;
     cluster.election_timeout_ms = ELECTION_TIMEOUT_MS;
@@ -177,13 +175,12 @@ static bool has_heard_much(void *data)
            peer.up && uv_now(&pair->leader->cluster->loop) > pair->until_ms;
 }
 
-static void test_leader_lost__what_a_lost_leader_sent_before_does_not_bring_it_back(void **state)
+static void test_leader_lost__what_a_lost_leader_sent_before_does_not_bring_it_back(void **)
 {
     struct cluster cluster;
     struct pair pair;
     struct peer *peer;
 
-    (void)state;
     cluster_open(&cluster);
     cluster.heartbeat_ms = HEARTBEAT_MS;
     cluster.election_timeout_ms = ELECTION_TIMEOUT_MS;
@@ -205,12 +202,11 @@ static void test_leader_lost__what_a_lost_leader_sent_before_does_not_bring_it_b
     cluster_close(&cluster);
 }
 
-static void test_leader_lost__a_refused_pre_vote_is_asked_for_again_soon(void **state)
+static void test_leader_lost__a_refused_pre_vote_is_asked_for_again_soon(void **)
 {
     struct consensus consensus = {.heartbeat_ms = HEARTBEAT_MS};
     struct raft *raft = &consensus.raft;
 
-    (void)state;
     raft_configuration_init(&raft->configuration);
     for (raft_id id = 1; id <= 3; id++) {
         const char address[] = {(char)('0' + id), 0};

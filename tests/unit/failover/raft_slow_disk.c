@@ -23,13 +23,12 @@ static void wait_for_disk(struct consensus *consensus, uint64_t led_ms)
     }
 }
 
-static void test_slow_disk__a_new_leader_stays(void **state)
+static void test_slow_disk__a_new_leader_stays(void **)
 {
     struct consensus *leader;
     struct cluster cluster;
     struct ask ask = {};
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 3);
     assert_int_equal(read_at(leader_of(&cluster), &ask, WAIT_MS), OK);
@@ -43,13 +42,12 @@ static void test_slow_disk__a_new_leader_stays(void **state)
 }
 
 /* Five such waits would not fit into the time within which they count. */
-static void test_slow_disk__two_long_waits_are_enough(void **state)
+static void test_slow_disk__two_long_waits_are_enough(void **)
 {
     struct consensus *leader;
     struct cluster cluster;
     struct ask ask = {};
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 3);
     assert_int_equal(read_at(leader_of(&cluster), &ask, WAIT_MS), OK);
@@ -65,13 +63,12 @@ static void test_slow_disk__two_long_waits_are_enough(void **state)
     cluster_close(&cluster);
 }
 
-static void test_full_disk__a_leader_without_room_hands_over(void **state)
+static void test_full_disk__a_leader_without_room_hands_over(void **)
 {
     struct cluster cluster;
     struct node *leader;
     struct ask ask;
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 3);
     leader = leader_of(&cluster);
@@ -84,13 +81,12 @@ static void test_full_disk__a_leader_without_room_hands_over(void **state)
     cluster_close(&cluster);
 }
 
-static void test_full_disk__a_lone_member_says_so(void **state)
+static void test_full_disk__a_lone_member_says_so(void **)
 {
     struct cluster cluster;
     struct node *node;
     struct ask ask;
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 1);
     node = leader_of(&cluster);

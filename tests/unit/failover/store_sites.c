@@ -254,9 +254,8 @@ static void test_sites__only_the_standby_site_is_added_or_removed_in_the_trail(v
     check_trail(fixture, "site.added far;site.removed dr;");
 }
 
-static void inspect_nothing(struct catalog_txn *txn, json_t *difference)
+static void inspect_nothing(struct catalog_txn *, json_t *difference)
 {
-    (void)txn;
     (void)difference;
 }
 
@@ -293,9 +292,8 @@ static size_t change_main(struct catalog_fixture *fixture, unsigned copies)
     return count_records(fixture);
 }
 
-static void test_sites__the_active_one_keeps_its_record_from_level_9_on(void **state)
+static void test_sites__the_active_one_keeps_its_record_from_level_9_on(void **)
 {
-    (void)state;
     for (unsigned level = LEVEL_8; level <= LEVEL_9; level++) {
         struct catalog_fixture fixture;
 

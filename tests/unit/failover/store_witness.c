@@ -36,11 +36,10 @@ static bool is_witness(struct catalog_fixture *fixture, uint64_t id)
     return member.is_witness;
 }
 
-static void test_witness__needs_its_level_and_stays_one(void **state)
+static void test_witness__needs_its_level_and_stays_one(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_7 - 1);
     assert_int_equal(put(&fixture, 3, "small", true), ERROR_INVALID);

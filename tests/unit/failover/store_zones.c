@@ -46,22 +46,20 @@ static uint64_t hash_of_orders(const struct placement *placement)
 }
 
 /* The number is that of the orders before members had labels. Another one would move content. */
-static void test_zones__without_labels_nothing_moves(void **state)
+static void test_zones__without_labels_nothing_moves(void **)
 {
     const struct placement plain = layout("-----", NULL), apart = layout("abcde", "11111"),
                            together = layout("aaaaa", NULL);
 
-    (void)state;
     assert_int_equal(hash_of_orders(&plain), 0x298799d999d5c0d8u);
     assert_int_equal(hash_of_orders(&apart), hash_of_orders(&plain));
     assert_int_equal(hash_of_orders(&together), hash_of_orders(&plain));
 }
 
-static void test_zones__the_first_copies_are_in_different_zones(void **state)
+static void test_zones__the_first_copies_are_in_different_zones(void **)
 {
     static const char *const layouts[] = {"aabbcc", "aaaabc", "aab--", "abcabcabcabcabca"};
 
-    (void)state;
     for (size_t i = 0; i < sizeof layouts / sizeof layouts[0]; i++) {
         const struct placement placement = layout(layouts[i], "9112345678912345");
         uint64_t rank[MEMBERS_MAX];
@@ -74,12 +72,11 @@ static void test_zones__the_first_copies_are_in_different_zones(void **state)
     }
 }
 
-static void test_zones__shares_follow_the_weights(void **state)
+static void test_zones__shares_follow_the_weights(void **)
 {
     const struct placement placement = layout("aabbcc", "141414");
     unsigned slots[MEMBERS_MAX];
 
-    (void)state;
     placement_count_slots(&placement, 3, slots);
     for (size_t i = 0; i < placement.n; i++) {
         unsigned percent = 100 * slots[i] / PLACEMENT_SLOTS, wanted = i % 2 == 0 ? 20 : 80;
@@ -88,11 +85,10 @@ static void test_zones__shares_follow_the_weights(void **state)
     }
 }
 
-static void test_zones__a_heavier_member_only_gains(void **state)
+static void test_zones__a_heavier_member_only_gains(void **)
 {
     const struct placement before = layout("aabbcc", "111111"), after = layout("aabbcc", "311111");
 
-    (void)state;
     for (unsigned slot = 0; slot < PLACEMENT_SLOTS; slot++) {
         for (uint64_t id = 2; id <= 6; id++) {
             assert_true(placement_wants(&before, slot, 3, id) ||
@@ -135,11 +131,10 @@ static bool is_unfiled(struct catalog_fixture *fixture, const struct digest *dig
     return blob.is_unfiled;
 }
 
-static void test_zones__a_push_needs_two_of_three(void **state)
+static void test_zones__a_push_needs_two_of_three(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     form(&fixture);
     assert_int_equal(site_push(&fixture, "with two zones", IDS(1, 2)), OK);
     assert_int_equal(site_join_only(&fixture, 4, ZONE("c")), OK);
@@ -151,12 +146,11 @@ static void test_zones__a_push_needs_two_of_three(void **state)
     fixture_end(&fixture);
 }
 
-static void test_zones__the_log_counts_only_without_a_zone_with_a_majority(void **state)
+static void test_zones__the_log_counts_only_without_a_zone_with_a_majority(void **)
 {
     const struct digest digest = digest_of_text("small");
     struct catalog_fixture fixture;
 
-    (void)state;
     form(&fixture);
     site_join(&fixture, 4, ZONE("c"));
     assert_int_equal(push_small(&fixture, "small"), OK);
@@ -172,11 +166,10 @@ static void test_zones__the_log_counts_only_without_a_zone_with_a_majority(void 
     fixture_end(&fixture);
 }
 
-static void test_votes__one_voter_is_one_copy_and_the_last(void **state)
+static void test_votes__one_voter_is_one_copy_and_the_last(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     form(&fixture);
     assert_int_equal(site_update_member(&fixture, 2, NO_VOTE), OK);
     assert_int_equal(push_small(&fixture, "two voters"), OK);
@@ -188,13 +181,12 @@ static void test_votes__one_voter_is_one_copy_and_the_last(void **state)
     fixture_end(&fixture);
 }
 
-static void test_labels__stay_with_the_name(void **state)
+static void test_labels__stay_with_the_name(void **)
 {
     struct catalog_fixture fixture;
     struct member_record member;
     struct catalog_txn txn;
 
-    (void)state;
     form(&fixture);
     assert_int_equal(site_update_member(&fixture, 3, NO_VOTE), OK);
     site_join(&fixture, 3, ZONE("elsewhere")); /* It only announces its addresses. */
@@ -207,11 +199,10 @@ static void test_labels__stay_with_the_name(void **state)
     fixture_end(&fixture);
 }
 
-static void test_labels__need_their_level_and_valid_values(void **state)
+static void test_labels__need_their_level_and_valid_values(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_8 - 1);
     assert_int_equal(site_join_only(&fixture, 2, ZONE("a")), ERROR_INVALID);

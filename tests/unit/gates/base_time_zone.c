@@ -32,13 +32,12 @@ static struct time_zone zone_of(const char *rule)
     return zone;
 }
 
-static void test_time_zone__agrees_with_the_c_library(void **state)
+static void test_time_zone__agrees_with_the_c_library(void **)
 {
     time_t from = 1767225600, at; /* 2026-01-01 */
     struct tm local;
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof rules / sizeof rules[0]; i++) {
         struct time_zone zone = zone_of(rules[i]);
 
@@ -54,12 +53,11 @@ static void test_time_zone__agrees_with_the_c_library(void **state)
     }
 }
 
-static void test_time_zone__tells_the_next_change(void **state)
+static void test_time_zone__tells_the_next_change(void **)
 {
     struct time_zone zone = zone_of("CET-1CEST,M3.5.0,M10.5.0/3"), fixed = zone_of("<-03>3");
     uint64_t at, spring, autumn;
 
-    (void)state;
     assert_int_equal(clock_parse(BYTES_LITERAL("2026-12-01T00:00:00Z"), &at), OK);
     assert_int_equal(clock_parse(BYTES_LITERAL("2027-03-28T01:00:00Z"), &spring), OK);
     assert_int_equal(clock_parse(BYTES_LITERAL("2027-10-31T01:00:00Z"), &autumn), OK);
@@ -71,7 +69,7 @@ static void test_time_zone__tells_the_next_change(void **state)
     assert_int_equal(time_zone_next(&fixed, at), UINT64_MAX);
 }
 
-static void test_time_zone__refuses_what_it_does_not_understand(void **state)
+static void test_time_zone__refuses_what_it_does_not_understand(void **)
 {
     static const char *const bad[] = {"",
                                       "CET",
@@ -89,7 +87,6 @@ static void test_time_zone__refuses_what_it_does_not_understand(void **state)
     struct reason why;
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof bad / sizeof bad[0]; i++) {
         if (time_zone_parse(bad[i], &zone, &why) != ERROR_INVALID) {
             fail_msg("'%s' was taken", bad[i]);

@@ -26,13 +26,12 @@ static json_t *read_list(const char *text)
     return list;
 }
 
-static void test_package_list_read__keeps_what_a_match_reads(void **state)
+static void test_package_list_read__keeps_what_a_match_reads(void **)
 {
     json_t *list = read_list("{\"bomFormat\": \"CycloneDX\", \"vulnerabilities\": [],"
                              "\"components\": [{\"type\": \"file\"}, " NO_URL "]}");
     json_t *expected = json_loads(LIST(NO_URL), 0, NULL);
 
-    (void)state;
     assert_true(json_equal(list, expected));
     json_decref(expected);
     json_decref(list);
@@ -41,7 +40,7 @@ static void test_package_list_read__keeps_what_a_match_reads(void **state)
     assert_null(list);
 }
 
-static void test_package_list_summarize__tells_unknown_systems(void **state)
+static void test_package_list_summarize__tells_unknown_systems(void **)
 {
     static const struct {
         const char *list, *system;
@@ -60,7 +59,6 @@ static void test_package_list_summarize__tells_unknown_systems(void **state)
         {LIST(OF_GRYPE("binary") "," PACKAGE("golang/a@1")), "", 1, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         json_t *list = read_list(cases[i].list);
         struct package_summary summary;
@@ -82,11 +80,10 @@ static void probe_of(const char *text, struct buffer *out)
     json_decref(list);
 }
 
-static void test_package_list_probe__is_one_for_images_of_a_system(void **state)
+static void test_package_list_probe__is_one_for_images_of_a_system(void **)
 {
     struct buffer one, other, none;
 
-    (void)state;
     probe_of(LIST(SYSTEM("a", "alpine") "," PACKAGE("apk/alpine/musl@1?arch=x86_64&distro=3")),
              &one);
     probe_of(LIST(PACKAGE("apk/alpine/tzdata@2?arch=noarch") "," PACKAGE(
@@ -114,9 +111,8 @@ static enum error unpack(struct bytes packed, size_t limit, struct bytes expecte
     return error;
 }
 
-static void test_package_list_unpack__gives_all_or_an_error(void **state)
+static void test_package_list_unpack__gives_all_or_an_error(void **)
 {
-    (void)state;
     for (size_t size = 2; size < LIMIT; size *= 4) {
         struct buffer text, packed;
 
@@ -146,12 +142,11 @@ static void add_package(json_t *list, const char *url, const char *group, json_t
         json_pack("{ss ss* so ss}", "purl", url, "group", group, "name", name, "version", "1"));
 }
 
-static void test_package_list_installed__names_each_once_and_tells_a_cut(void **state)
+static void test_package_list_installed__names_each_once_and_tells_a_cut(void **)
 {
     json_t *list = read_list(LIST(SYSTEM("a", "debian") "," NO_URL));
     char *text;
 
-    (void)state;
     add_package(list, "pkg:npm/a", "@babel", json_string("core"));
     add_package(list, "pkg:npm/a", NULL, json_string("@babel/core"));
     add_package(list, "pkg:maven/a", "org.apache", json_string("log\t4j\n"));

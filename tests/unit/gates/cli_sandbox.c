@@ -56,19 +56,17 @@ static void need_sandbox(void)
     }
 }
 
-static void test_sandbox_run__passes_input_and_output(void **state)
+static void test_sandbox_run__passes_input_and_output(void **)
 {
-    (void)state;
     need_sandbox();
     assert_int_equal(RUN("cat /input -; echo noise >&2", .input = BYTES_LITERAL("list")), OK);
     assert_string_equal(buffer_string(&output), "list");
 }
 
-static void test_sandbox_run__shows_nothing_of_ours(void **state)
+static void test_sandbox_run__shows_nothing_of_ours(void **)
 {
     int inherited = fcntl(STDERR_FILENO, F_DUPFD, 77);
 
-    (void)state;
     need_sandbox();
     assert_int_equal(inherited, 77);
     assert_int_equal(setenv("CAISSON_PASSWORD", "secret", 1), 0);
@@ -81,14 +79,13 @@ static void test_sandbox_run__shows_nothing_of_ours(void **state)
     close(inherited);
 }
 
-static void test_sandbox_run__has_no_network(void **state)
+static void test_sandbox_run__has_no_network(void **)
 {
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
     socklen_t size = sizeof address;
     int listener = socket(AF_INET, SOCK_STREAM, 0);
     char script[64];
 
-    (void)state;
     need_sandbox();
     assert_int_equal(bind(listener, (struct sockaddr *)&address, size), 0);
     assert_int_equal(listen(listener, 1), 0);
@@ -99,11 +96,10 @@ static void test_sandbox_run__has_no_network(void **state)
     close(listener);
 }
 
-static void test_sandbox_run__writes_only_where_it_may(void **state)
+static void test_sandbox_run__writes_only_where_it_may(void **)
 {
     struct test_directory one, other;
 
-    (void)state;
     need_sandbox();
     test_directory_make(&one);
     test_directory_make(&other);
@@ -118,9 +114,8 @@ static void test_sandbox_run__writes_only_where_it_may(void **state)
     test_directory_remove(&other);
 }
 
-static void test_sandbox_run__ends_at_each_limit(void **state)
+static void test_sandbox_run__ends_at_each_limit(void **)
 {
-    (void)state;
     need_sandbox();
     assert_int_equal(RUN("exec >&- 2>&-; sleep 3600", .limits = {.time_ms = 200}), ERROR_TIMEOUT);
     assert_says("did not end within");
@@ -137,12 +132,11 @@ static void test_sandbox_run__ends_at_each_limit(void **state)
 }
 
 /* A child that still lives would hold the lock for an hour. */
-static void test_sandbox_run__leaves_no_process(void **state)
+static void test_sandbox_run__leaves_no_process(void **)
 {
     struct test_directory folder;
     int lock;
 
-    (void)state;
     need_sandbox();
     test_directory_make(&folder);
     assert_int_equal(RUN("exec 9</folder; flock 9; setsid sleep 3600 & yes",
@@ -162,11 +156,10 @@ static void test_sandbox_run__leaves_no_process(void **state)
 }
 
 /* The caller is killed at many moments of bubblewrap's start. Orphans become our children. */
-static void test_sandbox_run__ends_with_a_killed_caller(void **state)
+static void test_sandbox_run__ends_with_a_killed_caller(void **)
 {
     uint64_t deadline_ms;
 
-    (void)state;
     need_sandbox();
     assert_int_equal(prctl(PR_SET_CHILD_SUBREAPER, 1), 0);
     assert_int_equal(RUN("true", .start_ms = 0), OK);
@@ -189,9 +182,8 @@ static void test_sandbox_run__ends_with_a_killed_caller(void **state)
     assert_int_equal(prctl(PR_SET_CHILD_SUBREAPER, 0), 0);
 }
 
-static void test_sandbox_run__names_the_cause(void **state)
+static void test_sandbox_run__names_the_cause(void **)
 {
-    (void)state;
     need_sandbox();
     assert_int_equal(RUN("printf 'first\\n\\t* last\\tline\\xff\\n\\n' >&2; exit 3", .start_ms = 0),
                      ERROR_IO);
@@ -204,9 +196,8 @@ static void test_sandbox_run__names_the_cause(void **state)
     assert_says("/no/such/program");
 }
 
-static int release(void **state)
+static int release(void **)
 {
-    (void)state;
     buffer_release(&output);
     return 0;
 }

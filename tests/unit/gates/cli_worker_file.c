@@ -8,14 +8,13 @@
 
 #define CA "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"
 
-static void test_worker_file__is_read_as_it_was_made(void **state)
+static void test_worker_file__is_read_as_it_was_made(void **)
 {
     static const char *const passwords[] = {"plain", "007", "true", "a: b #c", " \"'\\"};
     struct bytes message = BYTES_LITERAL("message");
     struct test_directory directory;
     char ca_file[128], path[128];
 
-    (void)state;
     test_directory_make(&directory);
     snprintf(ca_file, sizeof ca_file, "%s/ca.pem", directory.path);
     assert_int_equal(durable_write(directory.path, "ca.pem", 0600, BYTES_LITERAL(CA), NULL), OK);
@@ -49,13 +48,12 @@ static void test_worker_file__is_read_as_it_was_made(void **state)
     test_directory_remove(&directory);
 }
 
-static void test_worker_file__refuses_other_files(void **state)
+static void test_worker_file__refuses_other_files(void **)
 {
     static const char *const texts[] = {"", "[]", "scanner: trivy\n", "scanner: [\n", "a\n"};
     struct test_directory directory;
     char path[128];
 
-    (void)state;
     test_directory_make(&directory);
     snprintf(path, sizeof path, "%s/file", directory.path);
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {

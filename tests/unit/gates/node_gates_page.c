@@ -62,11 +62,10 @@ static void expect_section(const struct buffer *page, const struct gate_kind *ki
     }
 }
 
-static void test_gates_page__has_a_section_for_each_type(void **state)
+static void test_gates_page__has_a_section_for_each_type(void **)
 {
     struct buffer page;
 
-    (void)state;
     manual_read(PAGE, &page);
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
         expect_section(&page, kinds[i]);
@@ -74,12 +73,11 @@ static void test_gates_page__has_a_section_for_each_type(void **state)
     buffer_release(&page);
 }
 
-static void test_gates_page__lists_those_that_rollbacks_skip(void **state)
+static void test_gates_page__lists_those_that_rollbacks_skip(void **)
 {
     struct buffer page;
     struct bytes skipped;
 
-    (void)state;
     manual_read(PAGE, &page);
     skipped = manual_section(&page, "\n## Gates that rollbacks skip\n");
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {

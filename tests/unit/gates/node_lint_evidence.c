@@ -14,7 +14,7 @@
     "'identities':{'job':{'notAfter':'1970-01-01T00:00:02Z','scanners':['grype']}}"
 #define GOOD "{'id':'good','type':'signature'}"
 
-static void test_lint__names_gates_that_no_evidence_satisfies(void **state)
+static void test_lint__names_gates_that_no_evidence_satisfies(void **)
 {
     static const struct {
         const char *gate, *warning; /* NULL: none. */
@@ -51,7 +51,6 @@ static void test_lint__names_gates_that_no_evidence_satisfies(void **state)
     };
     char text[1000];
 
-    (void)state;
     for (size_t i = 0; i < 2 * sizeof rows / sizeof rows[0]; i++) {
         const char *wanted = rows[i / 2].warning, *said;
         json_t *document, *warnings = json_array();

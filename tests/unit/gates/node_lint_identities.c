@@ -13,7 +13,7 @@
 #define REVOKED  GITHUB ",'revoked':true,'subject':'https://github.com/acme/shop/"
 #define WORKFLOW ".github/workflows/build.yml"
 
-static void test_lint__names_identities_that_match_too_much_or_nothing(void **state)
+static void test_lint__names_identities_that_match_too_much_or_nothing(void **)
 {
     static const struct {
         const char *identity, *warning; /* NULL: none. */
@@ -41,7 +41,6 @@ static void test_lint__names_identities_that_match_too_much_or_nothing(void **st
     };
     char text[1000];
 
-    (void)state;
     for (size_t i = 0; i < 2 * sizeof rows / sizeof rows[0]; i++) {
         const char *wanted = rows[i / 2].warning, *said;
         json_t *document, *warnings = json_array();

@@ -21,14 +21,13 @@ static bool check_same(struct bytes text)
     return is_valid;
 }
 
-static void test_scan_parse__agrees_with_jansson(void **state)
+static void test_scan_parse__agrees_with_jansson(void **)
 {
     static const char *const valid[] = {SAMPLE, "{\"a\":\"\\u00e4\\\"\xc3\xa4\"}",
                                         "{\"a\":[12345678901,-1,1.5, 1e3]}",
                                         "{\"a\":[[[[[[[[[[[[1]]]]]]]]]]]]}"};
     char text[] = SAMPLE;
 
-    (void)state;
     for (size_t i = 0; i < sizeof valid / sizeof valid[0]; i++) {
         assert_true(check_same(bytes_of_string(valid[i])));
     }

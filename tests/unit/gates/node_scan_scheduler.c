@@ -152,7 +152,7 @@ static struct digest push_to_prod(void)
     return runnable_image(fixture, PROD, "prod", "1");
 }
 
-static void test_need__follows_use_and_only_use_brings_an_image_back(void **state)
+static void test_need__follows_use_and_only_use_brings_an_image_back(void **)
 {
     struct digest prod = push_to_prod(), fresh;
     struct digest dev = runnable_image(fixture, DEV, "dev", "1");
@@ -163,7 +163,6 @@ static void test_need__follows_use_and_only_use_brings_an_image_back(void **stat
     const char *first[] = {"production", "production", "stage", "pulled", "old", "new"};
     const char *again[] = {"production", "production", "stage", "pulled", "none", "none"};
 
-    (void)state;
     guard(fixture, "");
     fixture->time_ms += SCAN_NEW_MS;
     fresh = runnable_image(fixture, OTHER, "fresh", "2");
@@ -189,11 +188,10 @@ static void test_need__follows_use_and_only_use_brings_an_image_back(void **stat
     assert_int_equal(take("behind"), 0);
 }
 
-static void test_index__has_a_job_for_each_platform_that_runs(void **state)
+static void test_index__has_a_job_for_each_platform_that_runs(void **)
 {
     struct digest amd, arm, index = runnable_index(fixture, OTHER, &amd, &arm);
 
-    (void)state;
     settle();
     assert_int_equal(scan_scheduler_totals(scheduler, fixture->time_ms).waiting, 2);
     assert_string_equal(scan_line_find(&scheduler->line, &arm)->platform, "linux/arm64");
@@ -206,11 +204,10 @@ static void test_index__has_a_job_for_each_platform_that_runs(void **state)
     assert_int_equal(take("a"), 2);
 }
 
-static void test_order__promotions_first_and_nothing_starves(void **state)
+static void test_order__promotions_first_and_nothing_starves(void **)
 {
     struct digest old = runnable_image(fixture, OTHER, "old", NULL), fresh[5];
 
-    (void)state;
     fixture->time_ms += SCAN_NEW_MS;
     settle();
     for (size_t i = 0; i < 5; i++) {
@@ -229,11 +226,10 @@ static void test_order__promotions_first_and_nothing_starves(void **state)
     assert_string_equal(reason_of(&fresh[3]), "new");
 }
 
-static void test_promotion__gets_no_scan_that_cannot_help(void **state)
+static void test_promotion__gets_no_scan_that_cannot_help(void **)
 {
     struct digest image = runnable_image(fixture, DEV, "web", NULL);
 
-    (void)state;
     assert_next("a", &image);
     finish(image);
     want(&image, 0, database_ms + 1);
@@ -246,22 +242,20 @@ static void test_promotion__gets_no_scan_that_cannot_help(void **state)
 }
 
 /* A new leader does not know yet that the database is too old for the first of them. */
-static void test_promotion__does_not_wait_for_the_database_of_another(void **state)
+static void test_promotion__does_not_wait_for_the_database_of_another(void **)
 {
     struct digest image = runnable_image(fixture, DEV, "web", NULL);
 
-    (void)state;
     want(&image, 0, database_ms + 1);
     assert_int_equal(take("a"), 0);
     want(&image, 0, 0);
     assert_next("a", &image);
 }
 
-static void test_request__is_not_lost_to_a_promotion(void **state)
+static void test_request__is_not_lost_to_a_promotion(void **)
 {
     struct digest image = runnable_image(fixture, DEV, "web", NULL);
 
-    (void)state;
     finish(image);
     assert_true(scan_scheduler_request(now(), &(struct scan_image){text_of(DEV), &image, ""}));
     want(&image, 0, 0);
@@ -269,11 +263,10 @@ static void test_request__is_not_lost_to_a_promotion(void **state)
     assert_string_equal(reason_of(&image), "request");
 }
 
-static void test_request__reads_the_layers_even_if_the_list_is_being_matched(void **state)
+static void test_request__reads_the_layers_even_if_the_list_is_being_matched(void **)
 {
     struct digest image = runnable_image(fixture, DEV, "web", NULL);
 
-    (void)state;
     lease(DEV, &image);
     finish(image);
     database_ms++;
@@ -287,11 +280,10 @@ static void test_request__reads_the_layers_even_if_the_list_is_being_matched(voi
     assert_int_equal(take("a"), 0);
 }
 
-static void test_old_result__is_read_again_once_and_only_by_a_new_worker(void **state)
+static void test_old_result__is_read_again_once_and_only_by_a_new_worker(void **)
 {
     struct digest image = runnable_image(fixture, DEV, "web", NULL);
 
-    (void)state;
     lease(DEV, &image);
     finish(image);
     assert_int_equal(take("old"), 0);
@@ -320,9 +312,8 @@ static uint64_t report_database(uint64_t built_ms)
     return now()->scanner.newest_database_ms;
 }
 
-static void test_newest_database__falls_only_when_its_workers_are_gone(void **state)
+static void test_newest_database__falls_only_when_its_workers_are_gone(void **)
 {
-    (void)state;
     assert_int_equal(report_database(2000), 2000);
     fixture->time_ms += SCAN_ABSENT_MS / 2;
     assert_int_equal(report_database(1000), 2000);
@@ -334,13 +325,12 @@ static void test_newest_database__falls_only_when_its_workers_are_gone(void **st
     assert_int_equal(report_database(1000), 1000);
 }
 
-static void test_failure__goes_alone_and_last_and_ends_with_the_layers(void **state)
+static void test_failure__goes_alone_and_last_and_ends_with_the_layers(void **)
 {
     struct digest bad = runnable_image(fixture, DEV, "bad", NULL);
     struct digest good = runnable_image(fixture, DEV, "good", NULL);
     struct line_entry *entry;
 
-    (void)state;
     lease(DEV, &bad);
     lease(DEV, &good);
     finish(bad);
@@ -364,11 +354,10 @@ static void test_failure__goes_alone_and_last_and_ends_with_the_layers(void **st
     assert_int_equal(take("a"), 2);
 }
 
-static void test_claim__ends_with_its_time_and_counts_as_a_try(void **state)
+static void test_claim__ends_with_its_time_and_counts_as_a_try(void **)
 {
     struct digest image = runnable_image(fixture, DEV, "web", NULL);
 
-    (void)state;
     for (unsigned i = 0; i < SCAN_TRIES; i++) {
         assert_next((char[]){(char)('a' + i), 0}, &image);
         scan_line_expire(&scheduler->line, fixture->time_ms + SCAN_CLAIM_MS - 1);
@@ -382,12 +371,11 @@ static void test_claim__ends_with_its_time_and_counts_as_a_try(void **state)
     assert_true(scan_line_find(&scheduler->line, &image)->is_lost);
 }
 
-static void test_job__is_checked_against_the_catalog(void **state)
+static void test_job__is_checked_against_the_catalog(void **)
 {
     struct digest moved = runnable_image(fixture, DEV, "moved", NULL);
     struct digest gone = runnable_image(fixture, DEV, "gone", NULL);
 
-    (void)state;
     settle();
     runnable_image(fixture, OTHER, "moved", NULL);
     assert_int_equal(fixture_delete_manifest(fixture, DEV, &moved), OK);
@@ -400,11 +388,10 @@ static void test_job__is_checked_against_the_catalog(void **state)
 }
 
 /* The platforms of an index have no use of their own. */
-static void test_database__that_comes_during_a_scan_is_not_missed(void **state)
+static void test_database__that_comes_during_a_scan_is_not_missed(void **)
 {
     struct digest amd, arm, index = runnable_index(fixture, OTHER, &amd, &arm);
 
-    (void)state;
     lease(OTHER, &index);
     finish(arm);
     assert_next("slow", &amd);
@@ -417,7 +404,7 @@ static void test_database__that_comes_during_a_scan_is_not_missed(void **state)
     assert_next("quick", &amd);
 }
 
-static void test_survey__has_small_steps_bounded_memory_and_goes_round(void **state)
+static void test_survey__has_small_steps_bounded_memory_and_goes_round(void **)
 {
     struct digest last = runnable_image(fixture, "walked/last", "last", NULL);
     const struct reference parts[] = {
@@ -425,7 +412,6 @@ static void test_survey__has_small_steps_bounded_memory_and_goes_round(void **st
         {REFERENCE_LAYER, digest_of_text("layer"), 5, .is_runnable = true}};
     struct list *waiting;
 
-    (void)state;
     runnable_image(fixture, DEV, "first", NULL);
     for (unsigned i = 1; i < SCAN_LINE_MAX; i++) {
         char name[16];

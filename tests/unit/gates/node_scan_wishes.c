@@ -21,9 +21,8 @@ static void note_change(void *wishes, const struct change *change)
     scan_wishes_note(wishes, change);
 }
 
-static void count_wanted(void *data, const struct scan_wanted *wanted)
+static void count_wanted(void *data, const struct scan_wanted *)
 {
-    (void)wanted;
     ((struct pass *)data)->n_wanted++;
 }
 

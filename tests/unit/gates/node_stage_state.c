@@ -19,17 +19,14 @@
 
 static json_t *blob; /* The findings of the image; NULL: they cannot be read. */
 
-static const json_t *read_blob(struct scan_source *source, const struct digest *digest)
+static const json_t *read_blob(struct scan_source *, const struct digest *)
 {
-    (void)source;
-    (void)digest;
     return blob;
 }
 
 static void except_apply(const struct command_context *context, struct unpacker *body,
-                         struct outcome *outcome)
+                         struct outcome *)
 {
-    (void)outcome;
     (void)unpack_nil(body);
     exception_save(context->txn, &(struct exception_record){.name = text_of("unused"),
                                                             .vulnerability = text_of("CVE-1"),

@@ -23,7 +23,7 @@ static void expect_set(const char *row, json_t *set_taken, const char *quoted)
     json_decref(set_taken);
 }
 
-static void test_advisories__are_read_from_each_format(void **state)
+static void test_advisories__are_read_from_each_format(void **)
 {
     static const char *const rows[][3] = {
         {"Trivy",
@@ -79,7 +79,6 @@ static void test_advisories__are_read_from_each_format(void **state)
          "{}"},
         {"no report", "{'runs': []}", "{}"}};
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         json_t *report = quoted_json(rows[i][1]);
 
@@ -88,7 +87,7 @@ static void test_advisories__are_read_from_each_format(void **state)
     }
 }
 
-static void test_advisories__keep_only_what_is_usable(void **state)
+static void test_advisories__keep_only_what_is_usable(void **)
 {
     static const struct {
         struct advisory given;
@@ -103,7 +102,6 @@ static void test_advisories__keep_only_what_is_usable(void **state)
                 {{.score = -1}, "{}"},
                 {{.title = "a\nb", .score = 9.75}, "{'X': {'title': 'a b', 'score': 9.8}}"}};
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         json_t *set = json_object();
 
@@ -112,12 +110,11 @@ static void test_advisories__keep_only_what_is_usable(void **state)
     }
 }
 
-static void test_advisories__the_largest_set_survives_packing(void **state)
+static void test_advisories__the_largest_set_survives_packing(void **)
 {
     char title[2 * ADVISORY_TITLE_MAX] = "", url[ADVISORY_URL_MAX + 2] = "https://", id[65];
     json_t *set = json_object(), *again = json_object(), *packed;
 
-    (void)state;
     memset(title, '"', sizeof title - 1);
     memset(url + 8, '\\', sizeof url - 9);
     advisories_add(set, "X", &(struct advisory){.url = url});

@@ -111,7 +111,7 @@ static json_t *brief_of(struct gate_outcome outcome)
     return view;
 }
 
-static void test_brief__differs_with_the_result_and_the_code(void **state)
+static void test_brief__differs_with_the_result_and_the_code(void **)
 {
     static const struct gate_outcome outcomes[] = {
         {.result = GATE_PASS, .code = ""},
@@ -124,7 +124,6 @@ static void test_brief__differs_with_the_result_and_the_code(void **state)
     };
     json_t *seen = json_object();
 
-    (void)state;
     for (size_t i = 0; i < sizeof outcomes / sizeof outcomes[0]; i++) {
         json_t *view = brief_of(outcomes[i]);
 
@@ -134,7 +133,7 @@ static void test_brief__differs_with_the_result_and_the_code(void **state)
     json_decref(seen);
 }
 
-static void test_brief__has_the_findings_but_not_the_image(void **state)
+static void test_brief__has_the_findings_but_not_the_image(void **)
 {
     json_t *view = brief_of((struct gate_outcome){.result = GATE_FAIL,
                                                   .code = "VULNERABILITY_DENIED",
@@ -142,21 +141,19 @@ static void test_brief__has_the_findings_but_not_the_image(void **state)
                                                   .finding_at = strlen("dev/shop/web: ")});
     const char *text = json_string_value(json_object_get(view, "short"));
 
-    (void)state;
     assert_non_null(strstr(text, "CVE-2026-1111"));
     assert_null(strstr(text, "shop/"));
     assert_null(json_object_get(view, "cause"));
     json_decref(view);
 }
 
-static void test_brief__has_the_cause_of_a_freeze_without_its_count(void **state)
+static void test_brief__has_the_cause_of_a_freeze_without_its_count(void **)
 {
     json_t *view = brief_of((struct gate_outcome){.result = GATE_FAIL,
                                                   .code = "FROZEN",
                                                   .text = "an incident; 1 of 2 exemptions",
                                                   .tally_at = strlen("an incident")});
 
-    (void)state;
     assert_non_null(json_object_get(view, "cause"));
     assert_string_equal(json_string_value(json_object_get(view, "cause")), "an incident");
     json_decref(view);

@@ -76,7 +76,7 @@ static void expect_rows(const struct row *rows, size_t n, unsigned level)
     }
 }
 
-static void test_cause__a_rejection_comes_first_in_every_gate(void **state)
+static void test_cause__a_rejection_comes_first_in_every_gate(void **)
 {
     static const struct {
         const char *gate, *type, *code;
@@ -91,7 +91,6 @@ static void test_cause__a_rejection_comes_first_in_every_gate(void **state)
         {"'type':'vulnerabilities','max':{'high':0},'allPlatforms':false", VULNS, "SCAN_MISSING"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof gates / sizeof gates[0]; i++) {
         for (unsigned places = 0; places < 9; places++) {
             const struct row row = {gates[i].gate,
@@ -107,7 +106,7 @@ static void test_cause__a_rejection_comes_first_in_every_gate(void **state)
     }
 }
 
-static void test_cause__is_the_most_relevant(void **state)
+static void test_cause__is_the_most_relevant(void **)
 {
     static const struct row rows[] = {
         {"unsigned before unrelated",
@@ -158,13 +157,12 @@ static void test_cause__is_the_most_relevant(void **state)
          {{INDEX, {REJECTED(SLSA)}}}},
     };
 
-    (void)state;
     expect_rows(rows, sizeof rows / sizeof rows[0], LEVEL_11);
 }
 
 #define LENIENT BUILT ",'onMissing':'pass'"
 
-static void test_cause__never_makes_a_gate_more_lenient(void **state)
+static void test_cause__never_makes_a_gate_more_lenient(void **)
 {
     static const struct row rows[] = {
         {"a rejected index",
@@ -191,14 +189,13 @@ static void test_cause__never_makes_a_gate_more_lenient(void **state)
          {{INDEX, {REJECTED(SLSA)}}, {FIRST, {SIGNED("ci", SLSA)}}, {LAST, {SIGNED("ci", SLSA)}}}},
     };
 
-    (void)state;
     expect_rows(rows, sizeof rows / sizeof rows[0], LEVEL_11);
 }
 
 #define STALE(type) REJECTED(type), .refusal = "its CA " REFUSAL_STALE_ROOT
 #define OUTDATED    "TRUSTED_ROOT_OUTDATED", REFUSAL_STALE_ROOT
 
-static void test_stale_root__blocks_what_its_statements_may_replace(void **state)
+static void test_stale_root__blocks_what_its_statements_may_replace(void **)
 {
     static const struct row rows[] = {
         {"beside it", BUILT, OUTDATED, {{INDEX, {STALE(SLSA)}}, {INDEX, {SIGNED("ci", SLSA)}}}},
@@ -237,14 +234,13 @@ static void test_stale_root__blocks_what_its_statements_may_replace(void **state
     struct row below = rows[0];
     struct digest first = {};
 
-    (void)state;
     expect_rows(rows, sizeof rows / sizeof rows[0], LEVEL_11);
     query_expect_named(decide(&rows[2], LEVEL_11, false, &first).next, "update trusted_root_file");
     below.cause = NULL;
     expect_rows(&below, 1, LEVEL_10);
 }
 
-static void test_cause__does_not_hide_evidence_against_an_image(void **state)
+static void test_cause__does_not_hide_evidence_against_an_image(void **)
 {
     static const struct row row = {"a denied image",
                                    BUILT ",'ref':'main','onMissing':'pass'",
@@ -253,13 +249,12 @@ static void test_cause__does_not_hide_evidence_against_an_image(void **state)
                                    {{FIRST, {SIGNED("ci", SLSA)}}, {INDEX, {REJECTED(SLSA)}}}};
     struct digest first = {};
 
-    (void)state;
     for (int i = 0; i < 2; i++) {
         query_expect_code(row.name, decide(&row, LEVEL_11, i == 1, &first), "SOURCE_REF_DENIED");
     }
 }
 
-static void test_cause__is_that_of_earlier_versions_below_level_11(void **state)
+static void test_cause__is_that_of_earlier_versions_below_level_11(void **)
 {
     static const struct row rows[] = {
         {"on an image",
@@ -275,7 +270,6 @@ static void test_cause__is_that_of_earlier_versions_below_level_11(void **state)
     };
     struct digest first = {};
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         query_expect_named(decide(&rows[i], LEVEL_10, false, &first).text, rows[i].cause);
     }

@@ -26,7 +26,7 @@ static void note_image(void *data, const struct chart_image *image)
                  BYTES_ARG(image->tag), image->digest.algorithm != 0);
 }
 
-static void test_chart_list__reports_the_line_that_it_cannot_read(void **state)
+static void test_chart_list__reports_the_line_that_it_cannot_read(void **)
 {
     static const struct {
         const char *list;
@@ -63,7 +63,6 @@ static void test_chart_list__reports_the_line_that_it_cannot_read(void **state)
     };
     struct buffer found;
 
-    (void)state;
     buffer_init(&found, TEXT_MAX);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         size_t line = chart_list_read(text_of(cases[i].list), note_image, &found);
@@ -105,12 +104,11 @@ static void write_entry(struct fuzz *fuzz, int indent, const char *reference, st
     }
 }
 
-static void test_chart_list__finds_exactly_the_images_in_any_style(void **state)
+static void test_chart_list__finds_exactly_the_images_in_any_style(void **)
 {
     struct buffer list, wanted, found;
     struct fuzz fuzz;
 
-    (void)state;
     for (unsigned seed = 1; seed <= 2000; seed++) {
         int indent = (int)(seed % 3) * 2;
 

@@ -274,7 +274,7 @@ static void test_cose__cut_short_is_refused(void **state)
 }
 
 /* RFC 8949, appendix A, and what deterministic encoding forbids. */
-static void test_cbor__numbers_have_one_form(void **state)
+static void test_cbor__numbers_have_one_form(void **)
 {
     static const struct {
         const char *bytes;
@@ -292,7 +292,6 @@ static void test_cbor__numbers_have_one_form(void **state)
     struct cbor_reader in;
     struct buffer out;
 
-    (void)state;
     for (size_t i = 0; i < sizeof good / sizeof good[0]; i++) {
         in = (struct cbor_reader){.rest = bytes_of(good[i].bytes, good[i].size)};
         assert_int_equal(cbor_expect(&in, CBOR_NUMBER).value, good[i].value);
@@ -309,7 +308,7 @@ static void test_cbor__numbers_have_one_form(void **state)
     }
 }
 
-static void test_cbor__passes_over_anything_but_not_for_ever(void **state)
+static void test_cbor__passes_over_anything_but_not_for_ever(void **)
 {
     /* {1: [2, "a"], 3: 1.5, 4: 18(h'00')}, then 7. */
     static const uint8_t nested[] = {0xa3, 1,    0x82, 2,    0x61, 'a',  3,   0xf9,
@@ -317,7 +316,6 @@ static void test_cbor__passes_over_anything_but_not_for_ever(void **state)
     uint8_t deep[20000];
     struct cbor_reader in = {.rest = bytes_of(nested, sizeof nested)};
 
-    (void)state;
     cbor_skip(&in);
     assert_int_equal(cbor_expect(&in, CBOR_NUMBER).value, 7);
     assert_true(cbor_is_done(&in));

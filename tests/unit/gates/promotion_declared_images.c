@@ -55,7 +55,7 @@ static bool is_kept(struct catalog_fixture *fixture, const struct digest *digest
     return reason != KEEP_REASON_NONE;
 }
 
-static void test_declared_images__stay_while_their_chart_is_in_the_stage(void **state)
+static void test_declared_images__stay_while_their_chart_is_in_the_stage(void **)
 {
     static const struct {
         const char *image; /* The digest of 1.0.0 is appended if it ends in "@". */
@@ -72,7 +72,6 @@ static void test_declared_images__stay_while_their_chart_is_in_the_stage(void **
     };
     static const char *const versions[] = {"1.0.0", "1.0.1", "1.0.2", "1.0.3"};
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         char image[200], text[DIGEST_TEXT_MAX];
         struct catalog_fixture fixture;
@@ -132,7 +131,7 @@ static enum keep_reason reason_once_closed(struct story *story)
     return reason;
 }
 
-static void test_declared_images__are_all_images_if_the_charts_are_too_large(void **state)
+static void test_declared_images__are_all_images_if_the_charts_are_too_large(void **)
 {
     static const struct {
         const char *name, *image;
@@ -152,7 +151,6 @@ static void test_declared_images__are_all_images_if_the_charts_are_too_large(voi
          KEEP_REASON_NONE},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct story *story = story_tell(NULL, REPLACED);
 
@@ -190,7 +188,7 @@ static void fill_stage(struct catalog_fixture *fixture, unsigned n)
     }
 }
 
-static void test_declared_images__are_all_images_of_a_large_stage_with_a_chart_gate(void **state)
+static void test_declared_images__are_all_images_of_a_large_stage_with_a_chart_gate(void **)
 {
     static const struct {
         const char *name, *gates;
@@ -204,7 +202,6 @@ static void test_declared_images__are_all_images_of_a_large_stage_with_a_chart_g
     };
     struct story *story = story_tell(NULL, REPLACED);
 
-    (void)state;
     fill_stage(&story->fixture, 50000 / 6 + 1);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         story->settings = rows[i].gates;

@@ -142,14 +142,10 @@ static enum error fetch_other_bytes(void *data, const struct digest *digest, siz
     return error;
 }
 
-static enum error fetch_nothing(void *data, const struct digest *digest, size_t max,
-                                struct buffer *out, struct reason *why)
+static enum error fetch_nothing(void *, const struct digest *, size_t max, struct buffer *,
+                                struct reason *)
 {
-    (void)data;
-    (void)digest;
     (void)max;
-    (void)out;
-    (void)why;
     return ERROR_IO;
 }
 
@@ -292,7 +288,7 @@ static void test_bundle__has_a_known_version_and_one_content(void **state)
     }
 }
 
-static void test_material__is_limited_in_number_and_size(void **state)
+static void test_material__is_limited_in_number_and_size(void **)
 {
     struct x509_pair pair = x509_make(&(struct x509_spec){.name = "ci"}, NULL);
     char *pem = x509_pem(&(const struct x509_pair *){&pair}, 1);
@@ -301,7 +297,6 @@ static void test_material__is_limited_in_number_and_size(void **state)
     struct refusal refusal;
     struct buffer large;
 
-    (void)state;
     material_init(&material);
     buffer_init(&large, 4 * MATERIAL_SIZE_MAX);
     buffer_append_string(&large, "-----BEGIN CERTIFICATE-----\n");
@@ -601,7 +596,7 @@ static struct evidence_fact fact_of(const char *signer, const char *key, const c
     return fact;
 }
 
-static void test_fact__must_match_every_part_of_a_filter(void **state)
+static void test_fact__must_match_every_part_of_a_filter(void **)
 {
     const struct evidence_fact fact = fact_of("qa", "key", "https://sigstore.dev/cosign/sign/v1");
     const struct {
@@ -620,7 +615,6 @@ static void test_fact__must_match_every_part_of_a_filter(void **state)
         {"other signers", {.signers = (const char *const[]){"ci", "q", NULL}}, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         if (evidence_fact_matches(&fact, &rows[i].filter) != rows[i].matches) {
             fail_msg("%s", rows[i].name);
@@ -628,7 +622,7 @@ static void test_fact__must_match_every_part_of_a_filter(void **state)
     }
 }
 
-static void test_fact__signers_count_once_and_only_with_a_matching_fact(void **state)
+static void test_fact__signers_count_once_and_only_with_a_matching_fact(void **)
 {
     const struct evidence_fact ci = fact_of("ci", "1", ""), qa = fact_of("qa", "2", "");
     const struct evidence_fact attested = fact_of("security", "3", ANY_TYPE);
@@ -648,7 +642,6 @@ static void test_fact__signers_count_once_and_only_with_a_matching_fact(void **s
         {"one key under two names", {qa, renamed, qa}, 1},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         size_t n = evidence_count_signers(rows[i].facts, 3,
                                           &(struct evidence_filter){.predicate_type = ""});
@@ -659,7 +652,7 @@ static void test_fact__signers_count_once_and_only_with_a_matching_fact(void **s
     }
 }
 
-static void test_fact__only_known_and_coherent_ones_are_unpacked(void **state)
+static void test_fact__only_known_and_coherent_ones_are_unpacked(void **)
 {
     static const struct {
         const char *name;
@@ -674,7 +667,6 @@ static void test_fact__only_known_and_coherent_ones_are_unpacked(void **state)
         {"unsigned, but with a signer", EVIDENCE_UNSIGNED, SIGNER_KEY, ERROR_INVALID},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct evidence_fact fact = fact_of("ci", "key", "");
         struct buffer packed;

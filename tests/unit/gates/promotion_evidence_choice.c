@@ -159,7 +159,7 @@ static void expect_rows(const struct row *rows, size_t n)
 #define FAILED(signer, second) signer, PREDICATE_TEST_RESULT, "{'result':'FAILED'," AT(second) "}"
 #define TESTED                 "'type':'test-result'"
 
-static void test_failure__ends_only_with_a_newer_result_of_its_signer(void **state)
+static void test_failure__ends_only_with_a_newer_result_of_its_signer(void **)
 {
     static const struct row rows[] = {
         {"a deleted failure",
@@ -199,7 +199,6 @@ static void test_failure__ends_only_with_a_newer_result_of_its_signer(void **sta
          {{FAILED("ci", 2), OF_OLD_KEY}, {PASSED("ci", 3)}, {PASSED("scan", 1)}}},
     };
 
-    (void)state;
     expect_rows(rows, COUNT(rows));
 }
 
@@ -209,7 +208,7 @@ static void test_failure__ends_only_with_a_newer_result_of_its_signer(void **sta
 #define SCANNED "'type':'vulnerabilities','max':{'high':0}"
 
 /* Unlike test results, reports have no record besides their findings. */
-static void test_report__that_is_deleted_ends_only_with_a_newer_one_of_its_signer(void **state)
+static void test_report__that_is_deleted_ends_only_with_a_newer_one_of_its_signer(void **)
 {
     static const struct row rows[] = {
         {"two signed one report, and only the other has replaced it",
@@ -228,7 +227,6 @@ static void test_report__that_is_deleted_ends_only_with_a_newer_one_of_its_signe
           {SCAN("scan", 3, "")}}},
     };
 
-    (void)state;
     expect_rows(rows, COUNT(rows));
 }
 
@@ -238,7 +236,7 @@ static void test_report__that_is_deleted_ends_only_with_a_newer_one_of_its_signe
     signer, EVIDENCE_VSA, "{'failed':true," AT(second) ",'verifier':'" verifier "'}"
 #define VSA "'type':'vsa'"
 
-static void test_vsa__a_failure_revokes_exactly_the_summaries_of_its_verifier(void **state)
+static void test_vsa__a_failure_revokes_exactly_the_summaries_of_its_verifier(void **)
 {
     static const struct row rows[] = {
         {"one of two verifiers revokes",
@@ -267,7 +265,6 @@ static void test_vsa__a_failure_revokes_exactly_the_summaries_of_its_verifier(vo
          {{VERIFIED("ci", "u", 1)}, {REVOKED("ci", "u", 2), ELSEWHERE}}},
     };
 
-    (void)state;
     expect_rows(rows, COUNT(rows));
 }
 
@@ -301,7 +298,7 @@ static void test_failure__outlives_its_pipeline_and_its_key(void **state)
     query_expect_code("a newer pass", query_web(fixture), "");
 }
 
-static void test_failure__gets_the_advice_that_fits_its_fate(void **state)
+static void test_failure__gets_the_advice_that_fits_its_fate(void **)
 {
     static const struct row rows[] = {
         {"attached", TESTED, "TESTS_FAILED", {{FAILED("ci", 1)}}},
@@ -315,7 +312,6 @@ static void test_failure__gets_the_advice_that_fits_its_fate(void **state)
     struct gate_outcome outcomes[COUNT(rows)];
     struct digest evidence[PIECES_MAX];
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         outcomes[i] = decide_in_order(&rows[i], 0, evidence);
         query_expect_code(rows[i].name, outcomes[i], rows[i].code);
@@ -332,7 +328,7 @@ static void test_failure__gets_the_advice_that_fits_its_fate(void **state)
 #define NO_LEFT_PAD           "'type':'sbom','denyPackages':[{'purl':'pkg:npm/left-pad'}]"
 #define EMPTY_SCAN(signer)    signer, VULNS, "{'scanner':'t','nothing':'it found no packages'}"
 
-static void test_gates__find_the_deciding_piece_among_others(void **state)
+static void test_gates__find_the_deciding_piece_among_others(void **)
 {
     static const struct row rows[] = {
         {"on_missing excuses no second signer",
@@ -377,7 +373,6 @@ static void test_gates__find_the_deciding_piece_among_others(void **state)
          {{SIGNATURE("ci")}, {EMPTY_SCAN("scan")}}},
     };
 
-    (void)state;
     expect_rows(rows, COUNT(rows));
 }
 
@@ -386,7 +381,7 @@ static void test_gates__find_the_deciding_piece_among_others(void **state)
 #define FROM_MAIN        "'type':'provenance','sourceUri':'git/shop/*','ref':['main','stable']"
 #define NO_FIRST_VERSION "'type':'sbom','denyPackages':[{'purl':'pkg:npm/a','versions':['1.*']}]"
 
-static void test_gates__read_each_detail_of_a_statement(void **state)
+static void test_gates__read_each_detail_of_a_statement(void **)
 {
     static const struct row rows[] = {
         {"warnings pass by default", TESTED, "", {{RESULT("'result':'WARNED'")}}},
@@ -431,11 +426,10 @@ static void test_gates__read_each_detail_of_a_statement(void **state)
          {{SBOM("ci", "pkg:npm/b@1.2")}, {SBOM("", "pkg:npm/a@1.2")}}},
     };
 
-    (void)state;
     expect_rows(rows, COUNT(rows));
 }
 
-static void test_refusal__names_the_piece_that_nearly_counts(void **state)
+static void test_refusal__names_the_piece_that_nearly_counts(void **)
 {
     static const struct row rows[] = {
         {"it is not signed", "'type':'sbom'", "SBOM_MISSING", {{SBOM("", "a")}, {SIGNATURE("ci")}}},
@@ -446,7 +440,6 @@ static void test_refusal__names_the_piece_that_nearly_counts(void **state)
     };
     struct digest evidence[PIECES_MAX];
 
-    (void)state;
     for (size_t i = 0; i < 2 * COUNT(rows); i++) {
         struct gate_outcome outcome = decide_in_order(&rows[i / 2], i % 2, evidence);
 
@@ -455,7 +448,7 @@ static void test_refusal__names_the_piece_that_nearly_counts(void **state)
     }
 }
 
-static void test_pass__cites_the_evidence_that_counted(void **state)
+static void test_pass__cites_the_evidence_that_counted(void **)
 {
     static const struct row row = {
         .gate = "'type':'signature'",
@@ -463,7 +456,6 @@ static void test_pass__cites_the_evidence_that_counted(void **state)
     struct digest evidence[PIECES_MAX];
     const struct gate_outcome outcome = decide_in_order(&row, 0, evidence);
 
-    (void)state;
     assert_int_equal(outcome.n_evidence, 2);
     assert_true(digest_equal(&outcome.evidence[0], &evidence[0]));
     assert_true(digest_equal(&outcome.evidence[1], &evidence[2]));
@@ -564,14 +556,13 @@ static void delete_reports(struct catalog_fixture *fixture, size_t n, size_t siz
 }
 
 /* They are newer than the attached report, so the gate has to read all of them. */
-static void test_deleted_reports__pass_up_to_their_limits(void **state)
+static void test_deleted_reports__pass_up_to_their_limits(void **)
 {
     static const struct {
         size_t pieces, reports_in_each, size;
     } limits[] = {{FINDINGS_DETAILS_MAX / EVIDENCE_DETAILS_MAX - 1, 1, EVIDENCE_DETAILS_MAX},
                   {FINDINGS_FACTS_MAX / EVIDENCE_SIGNATURES_MAX, EVIDENCE_SIGNATURES_MAX, 40}};
 
-    (void)state;
     for (size_t i = 0; i < COUNT(limits); i++) {
         struct catalog_fixture catalog, *fixture = &catalog;
         struct digest image;
@@ -606,7 +597,7 @@ static void test_deleted_reports__count_once_if_they_repeat_a_statement(void **s
 
 /* --- facts ------------------------------------------------------------------------------------ */
 
-static void test_details__are_parsed_once_and_released_with_their_case(void **state)
+static void test_details__are_parsed_once_and_released_with_their_case(void **)
 {
     const struct evidence_fact facts[] = {{.details = text_of("{\"n\":0}")},
                                           {.details = text_of("{\"n\":1}")}};
@@ -614,7 +605,6 @@ static void test_details__are_parsed_once_and_released_with_their_case(void **st
     const struct evidence_case one = {.parsed = &parsed};
     json_t *details[COUNT(facts)];
 
-    (void)state;
     for (size_t i = 0; i < COUNT(facts); i++) {
         json_t *again;
 

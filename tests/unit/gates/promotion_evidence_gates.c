@@ -115,7 +115,7 @@ static void test_provenance__asks_who_built_what_from_where(void **state)
 
 #define BY_BUILDKIT "{\"buildType\":\"https://mobyproject.org/buildkit@v1\""
 
-static void test_provenance__says_which_build_context_gives_a_source(void **state)
+static void test_provenance__says_which_build_context_gives_a_source(void **)
 {
     static const struct {
         unsigned level;
@@ -130,7 +130,6 @@ static void test_provenance__says_which_build_context_gives_a_source(void **stat
         {LEVEL_8 - 1, BY_BUILDKIT "}", "sourceUri is not said", "as the gate wants"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct catalog_fixture fixture;
         struct digest image;
@@ -457,7 +456,7 @@ static void test_any__takes_this_evidence_or_that(void **state)
 }
 
 /* Older members refuse the member as unknown. */
-static void test_pipeline__a_trusted_root_waits_for_all_members(void **state)
+static void test_pipeline__a_trusted_root_waits_for_all_members(void **)
 {
     static const char document[] =
         "{\"identities\":{\"ci\":{\"root\":\"a\",\"subject\":\"x\"}},\"roots\":{\"a\":{"
@@ -465,7 +464,6 @@ static void test_pipeline__a_trusted_root_waits_for_all_members(void **state)
         "\"stages\":[{\"name\":\"dev\",\"repos\":\"dev/shop/*\",\"write\":\"open\"}]}";
     struct catalog_fixture fixture;
 
-    (void)state;
     shop_open_at(&fixture, LEVEL_7 - 1);
     assert_int_equal(shop_pipeline(&fixture, "shop", document), ERROR_INVALID);
     shop_announce(&fixture, 1, LEVEL_7);

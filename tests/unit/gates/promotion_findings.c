@@ -275,9 +275,8 @@ static void test_pipeline__refuses_gates_whose_signers_it_does_not_know(void **s
     assert_int_equal(evidence_guard(fixture, "\"keys\":{\"ci\":{}}", SIGNED), ERROR_INVALID);
 }
 
-static void count_record(void *data, const struct finding_place *place, struct bytes facts)
+static void count_record(void *data, const struct finding_place *, struct bytes facts)
 {
-    (void)place;
     assert_true(facts.size > 0);
     ++*(size_t *)data;
 }

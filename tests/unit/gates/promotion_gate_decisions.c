@@ -40,7 +40,7 @@ static void push_parts(struct catalog_fixture *fixture)
     PUSH("by another job", .job = "{'issuer':'gitlab'}");
 }
 
-static void test_gates__judge_unusual_artifacts(void **state)
+static void test_gates__judge_unusual_artifacts(void **)
 {
     static const struct {
         const char *name, *gate, *code;
@@ -128,7 +128,6 @@ static void test_gates__judge_unusual_artifacts(void **state)
          {.entries = {{"attestation", ATTESTATION}}}},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct query_manifest release = rows[i].release;
         struct catalog_fixture fixture;
@@ -414,14 +413,13 @@ static struct gate_outcome outcome_at(unsigned level, const char *gate)
 }
 
 /* Commits store the texts, so a new one has to wait until all members write it. */
-static void test_texts__change_only_with_their_level(void **state)
+static void test_texts__change_only_with_their_level(void **)
 {
     static const char *const rows[][2] = {
         {"'type':'drill','kinds':['pause'],'maxAge':'1d'", "DRILL_MISSING"},
         {"'type':'vulnerabilities','max':{'high':0}", "VULNERABILITY_THRESHOLD"},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         const struct gate_outcome before = outcome_at(GATE_TEXTS_LEVEL - 1, rows[i][0]);
         const struct gate_outcome after = outcome_at(GATE_TEXTS_LEVEL, rows[i][0]);

@@ -574,13 +574,12 @@ static bool ends_with(const struct row *row, const char *flaw, const struct cell
     return is_right;
 }
 
-static void test_gates__pass_only_on_good_evidence(void **state)
+static void test_gates__pass_only_on_good_evidence(void **)
 {
     static const char *const names[FLAWS] = {"missing", "stale", "partial", "truncated",
                                              "unreadable"};
     size_t n_wrong = 0;
 
-    (void)state;
     for (const struct row *row = rows; row < rows + ROWS_N; row++) {
         n_wrong += !ends_with(row, "good", &(struct cell){row->good, ""});
         for (enum flaw flaw = 0; flaw < FLAWS; flaw++) {
@@ -593,12 +592,11 @@ static void test_gates__pass_only_on_good_evidence(void **state)
     assert_int_equal(n_wrong, 0);
 }
 
-static void test_gates__each_type_has_a_row(void **state)
+static void test_gates__each_type_has_a_row(void **)
 {
     const char *const *members;
     const char *type;
 
-    (void)state;
     for (size_t i = 0; (type = gate_type_at(i, &members)) != NULL; i++) {
         size_t k = 0;
 

@@ -73,7 +73,7 @@ static struct parsed expect_parse(const char *members, enum error error)
 #define QUESTIONS(a, b, c)                                                                         \
     "'type':'checklist','questions':[{'id':'" a "'},{'id':'" b "'},{'id':'" c "'}]"
 
-static void test_settings__that_cannot_work_are_refused(void **state)
+static void test_settings__that_cannot_work_are_refused(void **)
 {
     static const struct {
         const char *invalid, *valid;
@@ -139,7 +139,6 @@ static void test_settings__that_cannot_work_are_refused(void **state)
          FOR_KINDS("'application/vnd.wasm.config.v0+json'")},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct parsed refused = expect_parse(rows[i].invalid, ERROR_INVALID);
 
@@ -175,7 +174,7 @@ static void expect_length(const struct list *list, unsigned n, enum error error)
     buffer_release(&text);
 }
 
-static void test_lists__have_a_least_and_a_greatest_length(void **state)
+static void test_lists__have_a_least_and_a_greatest_length(void **)
 {
     static const struct list lists[] = {
         {"'type':'any','gates'", "{'type':'soak','min':'1h','id':'g", "'}", 2, GATE_PARTS_MAX},
@@ -190,7 +189,6 @@ static void test_lists__have_a_least_and_a_greatest_length(void **state)
         {"'type':'window','allow':[{'days':['mon']}],'deny'", "{'days':['sun']}", NULL, 1, 16},
     };
 
-    (void)state;
     for (const struct list *list = lists; list < lists + COUNT(lists); list++) {
         if (list->min > 0) {
             expect_length(list, list->min - 1, ERROR_INVALID);
@@ -201,28 +199,25 @@ static void test_lists__have_a_least_and_a_greatest_length(void **state)
     }
 }
 
-static void test_evidence_gates__need_a_pipeline_with_keys(void **state)
+static void test_evidence_gates__need_a_pipeline_with_keys(void **)
 {
-    (void)state;
     assert_int_equal(parse_at(LEVEL_10, "{}", "'type':'signature'").error, ERROR_INVALID);
     assert_int_equal(parse_at(LEVEL_10, PIPELINE, "'type':'signature'").error, OK);
 }
 
-static void test_drill__newer_kinds_need_their_level(void **state)
+static void test_drill__newer_kinds_need_their_level(void **)
 {
     static const char old[] = "'type':'drill','maxAge':'1d','kinds':['handover','pause']";
     static const char new[] = "'type':'drill','maxAge':'1d','kinds':['zone','pause']";
 
-    (void)state;
     assert_int_equal(parse_at(LEVEL_7, PIPELINE, old).error, OK);
     assert_int_equal(parse_at(LEVEL_7, PIPELINE, new).error, ERROR_INVALID);
     assert_int_equal(parse_at(LEVEL_8, PIPELINE, old).level, 0);
     assert_int_equal(parse_at(LEVEL_8, PIPELINE, new).level, LEVEL_8);
 }
 
-static void test_types__need_no_higher_level_than_the_program_announces(void **state)
+static void test_types__need_no_higher_level_than_the_program_announces(void **)
 {
-    (void)state;
 #define X(name) assert_true(gate_kind_##name.level <= gate_kinds_level());
     GATE_KIND_LIST(X)
 #undef X
@@ -345,9 +340,8 @@ static void test_any__lacks_people_only_if_each_part_does(void **state)
 
 /* --- outcomes --------------------------------------------------------------------------------- */
 
-static void test_results__pass_unless_pending_or_failed(void **state)
+static void test_results__pass_unless_pending_or_failed(void **)
 {
-    (void)state;
     assert_true(gate_result_passes(GATE_PASS));
     assert_true(gate_result_passes(GATE_WARN));
     assert_true(gate_result_passes(GATE_OVERRIDDEN));
@@ -355,11 +349,10 @@ static void test_results__pass_unless_pending_or_failed(void **state)
     assert_false(gate_result_passes(GATE_FAIL));
 }
 
-static void test_outcome__cites_each_piece_once_up_to_its_limit(void **state)
+static void test_outcome__cites_each_piece_once_up_to_its_limit(void **)
 {
     struct gate_outcome outcome = {.n_evidence = 0};
 
-    (void)state;
     for (size_t n = 1; n <= GATE_EVIDENCE_MAX + 1; n++) {
         const struct digest piece = digest_of_text((char[]){(char)('a' + n), '\0'});
 
@@ -372,9 +365,8 @@ static void test_outcome__cites_each_piece_once_up_to_its_limit(void **state)
 }
 
 /* Commits store the texts, so all members must cut them at the same byte. */
-static void test_outcome__is_cut_as_older_members_do_below_level_7(void **state)
+static void test_outcome__is_cut_as_older_members_do_below_level_7(void **)
 {
-    (void)state;
     for (unsigned level = LEVEL_6; level <= LEVEL_7; level++) {
         struct gate_outcome outcome = {.result = GATE_FAIL};
         struct catalog_fixture fixture;

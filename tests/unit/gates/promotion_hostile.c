@@ -116,13 +116,12 @@ static struct bytes read_input(const char *file, uint8_t *out, size_t size)
     return bytes_of(out, n);
 }
 
-static void test_hostile__each_input_has_its_answer(void **state)
+static void test_hostile__each_input_has_its_answer(void **)
 {
     static uint8_t space[65536];
     struct evidence_fixture fixture;
     size_t n_wrong = 0;
 
-    (void)state;
     for (size_t i = 0; i < INPUTS_N; i++) {
         const struct evidence_facts *facts = &fixture.facts;
         const char *code = NULL;
@@ -142,13 +141,12 @@ static void test_hostile__each_input_has_its_answer(void **state)
 }
 
 /* Too large for a corpus: a statement that is signed, and over the limit. */
-static void test_hostile__a_huge_statement_is_refused(void **state)
+static void test_hostile__a_huge_statement_is_refused(void **)
 {
     struct evidence_fixture fixture;
     size_t size = EVIDENCE_PAYLOAD_MAX + 3;
     uint8_t *input = memory_alloc(size);
 
-    (void)state;
     memset(input, ' ', size);
     input[0] = CORPUS_STATEMENT;
     evidence_setup(&fixture);
@@ -159,13 +157,12 @@ static void test_hostile__a_huge_statement_is_refused(void **state)
     free(input);
 }
 
-static void test_hostile__every_file_is_listed(void **state)
+static void test_hostile__every_file_is_listed(void **)
 {
     DIR *directory = opendir(CORPUS);
     const struct dirent *entry;
     size_t n = 0;
 
-    (void)state;
     assert_non_null(directory);
     while ((entry = readdir(directory)) != NULL) {
         n += entry->d_name[0] != '.';

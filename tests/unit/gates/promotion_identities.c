@@ -104,7 +104,7 @@ static unsigned differs(const struct signing *how, const char *wanted)
 #define OF_SHOP     "'repository':'acme/shop'"
 #define RAN_WITH    "IDENTITY_UNTRUSTED: it was signed in a run with the "
 
-static void test_identity__requires_what_the_ca_certified(void **state)
+static void test_identity__requires_what_the_ca_certified(void **)
 {
     static const char *const rows[][3] = {
         {MAIN, CI("'subject':'" WORKFLOW "'"), "ci;"},
@@ -159,7 +159,6 @@ static void test_identity__requires_what_the_ca_certified(void **state)
     };
     unsigned n_wrong = 0;
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         n_wrong += differs(&(struct signing){rows[i][0], rows[i][1]}, rows[i][2]);
     }
@@ -186,7 +185,7 @@ static void test_identity__requires_what_the_ca_certified(void **state)
 #define EXPIRED ALL ",'notAfter':'2020-01-01T00:00:00Z'"
 #define ENDING  ALL ",'notAfter':'2027-01-15T09:00:00Z'" /* An hour after NOW_MS. */
 
-static void test_identities__all_apply_and_a_revoked_one_wins(void **state)
+static void test_identities__all_apply_and_a_revoked_one_wins(void **)
 {
     static const char *const rows[][2] = {
         {"{'a':{" ALL "},'b':{'subject':'" WORKFLOW "'}}", "a;b;"},
@@ -207,7 +206,6 @@ static void test_identities__all_apply_and_a_revoked_one_wins(void **state)
     };
     unsigned n_wrong = 0;
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         n_wrong += differs(&(struct signing){MAIN, rows[i][0]}, rows[i][1]);
     }
@@ -225,7 +223,7 @@ static void test_identities__all_apply_and_a_revoked_one_wins(void **state)
 #define AT_COMMIT(uri, commit) "{'uri':'" uri "','digest':{'gitCommit':'" commit "'}}"
 #define HAS                    "PROVENANCE_CONTRADICTED: the provenance has the "
 
-static void test_provenance__must_agree_with_its_certificate(void **state)
+static void test_provenance__must_agree_with_its_certificate(void **)
 {
     static const char *const rows[][2] = {
         {FROM("git+" SHOP "@refs/heads/main"), "ci;"},
@@ -274,7 +272,6 @@ static void test_provenance__must_agree_with_its_certificate(void **state)
     };
     unsigned n_wrong = 0;
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         const char *type = strstr(rows[i][0], "runDetails") != NULL ? SLSA_1 : SLSA_02;
 
@@ -285,7 +282,7 @@ static void test_provenance__must_agree_with_its_certificate(void **state)
     assert_int_equal(n_wrong, 0);
 }
 
-static void test_provenance__of_other_runs_and_names(void **state)
+static void test_provenance__of_other_runs_and_names(void **)
 {
     static const struct {
         struct signing how;
@@ -309,14 +306,13 @@ static void test_provenance__of_other_runs_and_names(void **state)
     };
     unsigned n_wrong = 0;
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         n_wrong += differs(&rows[i].how, rows[i].answer);
     }
     assert_int_equal(n_wrong, 0);
 }
 
-static void test_identity__has_a_shape(void **state)
+static void test_identity__has_a_shape(void **)
 {
     static const char *const rows[][2] = {
         {"{'ownerId':17}", ""},
@@ -338,7 +334,6 @@ static void test_identity__has_a_shape(void **state)
         {"{'owner':17," ALL "}", "owner must be a text"},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         json_t *identity = quoted_json(rows[i][0]), *document;
         struct reason why = {""};

@@ -36,9 +36,8 @@ static void check_place(unsigned index, unsigned size)
     json_decref(proof);
 }
 
-static void test_proof__holds_only_for_its_entry_and_place(void **state)
+static void test_proof__holds_only_for_its_entry_and_place(void **)
 {
-    (void)state;
     for (unsigned size = 1; size <= 20; size++) {
         for (unsigned index = 0; index < size; index++) {
             check_place(index, size);
@@ -46,7 +45,7 @@ static void test_proof__holds_only_for_its_entry_and_place(void **state)
     }
 }
 
-static void test_checkpoint__no_change_of_its_signed_lines_verifies(void **state)
+static void test_checkpoint__no_change_of_its_signed_lines_verifies(void **)
 {
     json_t *proof = log_fixture_proof(BODY, 2, 5);
     struct checkpoint checkpoint;
@@ -55,7 +54,6 @@ static void test_checkpoint__no_change_of_its_signed_lines_verifies(void **state
     unsigned seed = 117;
     size_t signed_size;
 
-    (void)state;
     assert_int_equal(public_key_open(EVP_EC_gen("P-256"), NULL, &key, NULL), OK);
     log_fixture_checkpoint(proof, key.key, LOG_ID);
     text = json_member_bytes(json_object_get(proof, "checkpoint"), "envelope");

@@ -11,7 +11,7 @@
     "{'_type': 'https://in-toto.io/Statement/v1', 'subject': [{'digest': {'sha256': '" hex         \
     "'}}], 'predicateType': '" type "', 'predicate': " predicate "}"
 
-static void test_reading__a_type_announces_its_kind(void **state)
+static void test_reading__a_type_announces_its_kind(void **)
 {
     static const char *const rows[][2] = {{DSSE, "envelope"},
                                           {BUNDLE, "envelope"},
@@ -23,7 +23,6 @@ static void test_reading__a_type_announces_its_kind(void **state)
                                           {"application/spdx+json", "sbom"},
                                           {"text/plain", "other"}};
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         const char *kind = reading_kind(rows[i][0]);
 
@@ -48,7 +47,7 @@ static json_t *read_document(const char *quoted)
     return reading;
 }
 
-static void test_reading__has_the_facts_and_items_of_each_format(void **state)
+static void test_reading__has_the_facts_and_items_of_each_format(void **)
 {
     static const char *const rows[][3] = {
         {"SPDX",
@@ -75,7 +74,6 @@ static void test_reading__has_the_facts_and_items_of_each_format(void **state)
         {"a signed manifest", "{'messageSignature': {}}", "{'kind': 'signature', 'items': []}"},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         json_t *reading = read_document(rows[i][1]);
 
@@ -86,13 +84,12 @@ static void test_reading__has_the_facts_and_items_of_each_format(void **state)
     assert_null(read_document("{'bomFormat': 'other'}"));
 }
 
-static void test_reading__says_if_it_lacks_packages(void **state)
+static void test_reading__says_if_it_lacks_packages(void **)
 {
     json_t *whole = reading_of_installed(BYTES_LITERAL("a\t1\nb\t2\n"), NULL);
     json_t *cut = reading_of_installed(BYTES_LITERAL("a\t1\n\t\n"), NULL);
     struct buffer many;
 
-    (void)state;
     assert_quoted_members("whole", whole,
                           "{'is_cut': false, 'items': [{'name': 'a', 'version': '1'}, "
                           "{'name': 'b', 'version': '2'}]}");
@@ -114,7 +111,7 @@ static void test_reading__says_if_it_lacks_packages(void **state)
 /* --- skipping --------------------------------------------------------------------------------- */
 
 /* Lists are skipped only in SBOMs, because a gate may have a condition on another predicate's. */
-static void test_payload__only_its_own_type_makes_a_statement_an_sbom(void **state)
+static void test_payload__only_its_own_type_makes_a_statement_an_sbom(void **)
 {
 #define SBOM_TYPE "'predicateType': 'https://spdx.dev/Document'"
     static const struct {
@@ -129,7 +126,6 @@ static void test_payload__only_its_own_type_makes_a_statement_an_sbom(void **sta
         {"{'subject': ['predicateType'], " SBOM_TYPE "}", true},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         char *text = quoted_text(rows[i].statement);
 
@@ -158,9 +154,8 @@ static void expect_skipped(const char *quoted, char filler, const char *members)
     free(document);
 }
 
-static void test_payload__lists_of_files_are_emptied_and_nothing_else(void **state)
+static void test_payload__lists_of_files_are_emptied_and_nothing_else(void **)
 {
-    (void)state;
     expect_skipped("{'files'\n:\t[{'a': [1]}, ']\\'}'], 'packages': [1], 'dependencies': [[2]]}",
                    ' ', "{'files': [], 'packages': [1], 'dependencies': []}");
     expect_skipped("{'names': ['files', [1]], 'files': {'a': [1]}}", ' ',
@@ -171,7 +166,7 @@ static void test_payload__lists_of_files_are_emptied_and_nothing_else(void **sta
 #define LIBRARY          "{'type': 'library', 'name': 'a'}"
 #define COMPONENTS(list) "{'components': [" list "]}"
 
-static void test_payload__plain_files_leave_a_document_with_too_many_values(void **state)
+static void test_payload__plain_files_leave_a_document_with_too_many_values(void **)
 {
     static const char *const rows[][2] = {
         {COMPONENTS(PLAIN_FILE ", " LIBRARY), COMPONENTS("{'type': 'file'}, " LIBRARY)},
@@ -188,7 +183,6 @@ static void test_payload__plain_files_leave_a_document_with_too_many_values(void
         "{'data': {'type': 'file'}, 'type': 'library'}, "
         "{'data': [{'type': 'file'}], 'type': 'library'}");
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         expect_skipped(rows[i][0], signs[i], rows[i][1]);
     }
@@ -197,13 +191,12 @@ static void test_payload__plain_files_leave_a_document_with_too_many_values(void
 }
 
 /* The text has no end, so nothing after it may be read or written. */
-static void test_payload__a_list_that_is_cut_short_stays_as_it_is(void **state)
+static void test_payload__a_list_that_is_cut_short_stays_as_it_is(void **)
 {
     static const char start[] = "\"components\": [{\"type\": \"file\"";
     size_t size = EVIDENCE_VALUES_MAX + sizeof start - 1;
     char *text = memory_alloc(size);
 
-    (void)state;
     memset(text, ',', EVIDENCE_VALUES_MAX);
     memcpy(text + EVIDENCE_VALUES_MAX, start, sizeof start - 1);
     payload_skip_lists(bytes_of(text, size));

@@ -58,14 +58,13 @@ static void test_reasons__keep_the_remedy_of_a_refused_signature(void **state)
     json_decref(summary);
 }
 
-static void test_reasons__are_cut_as_older_members_cut_them(void **state)
+static void test_reasons__are_cut_as_older_members_cut_them(void **)
 {
     struct catalog_fixture fixture;
     struct gate_outcome outcome;
     struct reason refusal;
     const char *quoted;
 
-    (void)state;
     shop_open_at(&fixture, LEVEL_7 - 1);
     outcome = refuse_signature(&fixture, &refusal);
     quoted = strstr(outcome.text, "does not count: ");
@@ -94,11 +93,10 @@ static void test_reasons__a_long_one_is_stored_and_ends_with_a_word(void **state
     promotion_destroy(&promotion);
 }
 
-static void test_letters__a_cut_leaves_characters_whole(void **state)
+static void test_letters__a_cut_leaves_characters_whole(void **)
 {
     char full[] = "ab\xc3\xa4\xc3\xa4z", fits[8] = "ab cd";
 
-    (void)state;
     letters_mark_cut(full, sizeof full);
     assert_string_equal(full, "ab\xc3\xa4...");
     memcpy(full, "a\xc3\xa4\xc3\xa4yz", sizeof full);

@@ -361,13 +361,12 @@ static size_t count_outdated(struct catalog_fixture *fixture)
     return n;
 }
 
-static void test_upgrade__keeps_stored_settings_and_ends_their_loopholes(void **state)
+static void test_upgrade__keeps_stored_settings_and_ends_their_loopholes(void **)
 {
     static const char *const stored = LIMIT(EXCUSING ",\"scanners\":[\"grype\"]");
     struct catalog_fixture older, *fixture = &older;
     struct digest image;
 
-    (void)state;
     shop_open_at(fixture, LEVEL_8 - 1);
     assert_int_equal(evidence_guard(fixture, SCANNER_KEYS, LIMIT(FOR_IMAGES)), ERROR_INVALID);
     assert_int_equal(
@@ -397,12 +396,11 @@ static void test_upgrade__keeps_stored_settings_and_ends_their_loopholes(void **
 
 #define DENY(entries) GATE("vulnerabilities", ",\"deny\":[" entries "]")
 
-static void test_upgrade__keeps_stored_entries_of_deny_and_ignores_their_spaces(void **state)
+static void test_upgrade__keeps_stored_entries_of_deny_and_ignores_their_spaces(void **)
 {
     struct catalog_fixture older, *fixture = &older;
     struct digest image;
 
-    (void)state;
     shop_open_at(fixture, LEVEL_8 - 1);
     image = push(fixture, DENY("\"CVE-*\",\" CVE-1 \""));
     scanner_find(fixture, &image, HIGH("\"CVE-1 a\""));

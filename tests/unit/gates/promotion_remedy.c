@@ -22,7 +22,7 @@ static void assert_rows(const char *(*reword)(const char *, char *, size_t),
     }
 }
 
-static void test_remedy__only_the_recommended_command_changes(void **state)
+static void test_remedy__only_the_recommended_command_changes(void **)
 {
     static const char *const rows[][2] = {
         {"ci has to run: caisson status-check D --context 'caisson status-check x'",
@@ -38,11 +38,10 @@ static void test_remedy__only_the_recommended_command_changes(void **state)
         {NULL},
     };
 
-    (void)state;
     assert_rows(remedy_respell, rows);
 }
 
-static void test_remedy__a_detail_is_reworded_at_every_depth_but_not_in_quotes(void **state)
+static void test_remedy__a_detail_is_reworded_at_every_depth_but_not_in_quotes(void **)
 {
     static const char *const rows[][2] = {
         {"overridden by ann, ben: none of them passes; nearest is signed: web sha256:12 "
@@ -61,12 +60,11 @@ static void test_remedy__a_detail_is_reworded_at_every_depth_but_not_in_quotes(v
     };
     char small[8];
 
-    (void)state;
     assert_rows(remedy_reword_detail, rows);
     assert_string_equal(remedy_reword_detail("nobody signed it", small, sizeof small), "it is n");
 }
 
-static void test_remedy__an_error_keeps_what_it_quotes(void **state)
+static void test_remedy__an_error_keeps_what_it_quotes(void **)
 {
     static const char *const rows[][2] = {
         {"stage prod is frozen (x): wait for the end, or run caisson freeze lift 1; y): wait for "
@@ -77,11 +75,10 @@ static void test_remedy__an_error_keeps_what_it_quotes(void **state)
         {NULL},
     };
 
-    (void)state;
     assert_rows(remedy_respell_in_error, rows);
 }
 
-static void test_remedy__a_view_keeps_its_stored_texts(void **state)
+static void test_remedy__a_view_keeps_its_stored_texts(void **)
 {
     json_t *view = json_pack("{s:s, s:[{s:s, s:s, s:s}]}", "summary",
                              "gate g: frozen by ann: x; put it right, or cancel this promotion",
@@ -89,7 +86,6 @@ static void test_remedy__a_view_keeps_its_stored_texts(void **state)
                              "put it right, or cancel this promotion");
     const json_t *gate = json_array_get(json_object_get(view, "gates"), 0);
 
-    (void)state;
     remedy_add_to_promotion(view);
     assert_string_equal(json_member_string(view, "explanation"),
                         "gate g: frozen by ann: x; fix the cause, or cancel this promotion");
@@ -137,14 +133,13 @@ static size_t count_lost_pieces(const char *pattern, struct bytes sources)
 }
 
 /* A failure means that a row has a typo, or that a stored text was reworded in place. */
-static void test_remedy__each_stored_wording_is_in_the_sources(void **state)
+static void test_remedy__each_stored_wording_is_in_the_sources(void **)
 {
     const struct wording *tables[] = {remedy_details, remedy_fixes, remedy_errors};
     struct buffer sources;
     size_t n_lost = 0;
     glob_t files;
 
-    (void)state;
     assert_int_equal(glob("promotion/*/*.c", 0, NULL, &files), 0);
     assert_int_equal(glob("store/catalog/content/read_only.c", GLOB_APPEND, NULL, &files), 0);
     buffer_init(&sources, SOURCES_SIZE);
@@ -166,14 +161,13 @@ static void test_remedy__each_stored_wording_is_in_the_sources(void **state)
 
 /* Every row makes the display of all texts slower, and depends on the exact words of a source
  * file. Do not raise these numbers: store a code with its values, and word it when it is shown. */
-static void test_remedy__the_tables_are_frozen(void **state)
+static void test_remedy__the_tables_are_frozen(void **)
 {
     const struct {
         const struct wording *rows;
         size_t n;
     } tables[] = {{remedy_details, 108}, {remedy_fixes, 63}, {remedy_errors, 35}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++) {
         size_t n = 0;
 

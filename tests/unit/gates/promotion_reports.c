@@ -43,9 +43,8 @@ static void expect_source(const char *text, const char *uri, const char *ref)
     "\"git+https://git/acme/pipelines\"},{\"name\":\"" name                                        \
     "\",\"uri\":\"git+https://git/stranger/code.git\"}]}}"
 
-static void test_provenance__the_source_is_what_the_build_type_says(void **state)
+static void test_provenance__the_source_is_what_the_build_type_says(void **)
 {
-    (void)state;
     expect_source(
         "{\"buildDefinition\":{\"externalParameters\":{\"workflow\":{\"repository\":"
         "\"https://git/acme/web\",\"ref\":\"refs/heads/main\"}},\"resolvedDependencies\":["
@@ -67,9 +66,8 @@ static void test_provenance__the_source_is_what_the_build_type_says(void **state
     expect_source(TEKTON("inputs/result"), "https://git/stranger/code.git", "");
 }
 
-static void test_provenance__a_source_that_is_not_told_is_none(void **state)
+static void test_provenance__a_source_that_is_not_told_is_none(void **)
 {
-    (void)state;
     expect_source(TEKTON("pipelineTask"), "", "");
     /* BuildKit, of local files. */
     expect_source("{\"buildDefinition\":{\"externalParameters\":{\"configSource\":{}},"

@@ -432,9 +432,8 @@ static void pass_all(struct world *world, struct team *team)
     assert_true(answers.check && answers.test);
 }
 
-static void test_results__only_a_newer_result_in_the_pipeline_lifts_a_failure(void **state)
+static void test_results__only_a_newer_result_in_the_pipeline_lifts_a_failure(void **)
 {
-    (void)state;
     for (unsigned seed = 1; seed <= SEEDS; seed++) {
         struct world *world = world_open(SHOP_LEVEL_OWN);
 
@@ -455,11 +454,10 @@ static void test_results__only_a_newer_result_in_the_pipeline_lifts_a_failure(vo
 
 /* --- examples --------------------------------------------------------------------------------- */
 
-static void test_checks__of_a_digest_alone_count_everywhere(void **state)
+static void test_checks__of_a_digest_alone_count_everywhere(void **)
 {
     struct world *world = world_open(SHOP_LEVEL_OWN);
 
-    (void)state;
     report(world, "dev/pay/web0", CI, false);
     report(world, "", CI, true);
     assert_true(ask(world, &world->teams[0]).check && ask(world, &world->teams[1]).check);
@@ -470,12 +468,11 @@ static void test_checks__of_a_digest_alone_count_everywhere(void **state)
     world_close(world);
 }
 
-static void test_checks__follow_their_repository_but_lift_no_failure_there(void **state)
+static void test_checks__follow_their_repository_but_lift_no_failure_there(void **)
 {
     struct world *world = world_open(SHOP_LEVEL_OWN);
     struct team later = {.name = "later"}, *pay = &world->teams[1];
 
-    (void)state;
     (void)fixture_image(&world->fixture, "scratch", "web", "1.0");
     report(world, "scratch", CI, true);
     assert_false(ask(world, pay).check);
@@ -500,9 +497,8 @@ static void test_checks__follow_their_repository_but_lift_no_failure_there(void 
     world_close(world);
 }
 
-static void test_checks__of_a_removed_reporter_lift_no_failure(void **state)
+static void test_checks__of_a_removed_reporter_lift_no_failure(void **)
 {
-    (void)state;
     for (unsigned i = 0; i < 2; i++) {
         struct world *world = world_open(SHOP_LEVEL_OWN);
         const char *repository = i == 0 ? "dev/shop/web0" : "";
@@ -523,12 +519,11 @@ static void test_checks__of_a_removed_reporter_lift_no_failure(void **state)
     }
 }
 
-static void test_results__a_removed_key_does_not_revive_a_lifted_failure(void **state)
+static void test_results__a_removed_key_does_not_revive_a_lifted_failure(void **)
 {
     struct world *world = world_open(SHOP_LEVEL_OWN);
     struct team *team = &world->teams[0];
 
-    (void)state;
     (void)sign(world, team, TESTER, false, false);
     pass_all(world, team);
     team->tester_key++;
@@ -537,12 +532,11 @@ static void test_results__a_removed_key_does_not_revive_a_lifted_failure(void **
     world_close(world);
 }
 
-static void test_results__an_unread_failure_in_another_repository_blocks(void **state)
+static void test_results__an_unread_failure_in_another_repository_blocks(void **)
 {
     struct world *world = world_open(SHOP_LEVEL_OWN);
     struct team *team = &world->teams[0];
 
-    (void)state;
     pass_all(world, team);
     pass_all(world, &world->teams[1]);
     team->repository = 1;
@@ -554,13 +548,12 @@ static void test_results__an_unread_failure_in_another_repository_blocks(void **
     world_close(world);
 }
 
-static void test_kept__is_collected_after_its_image(void **state)
+static void test_kept__is_collected_after_its_image(void **)
 {
     struct world *world = world_open(SHOP_LEVEL_OWN);
     struct team *team = &world->teams[0];
     struct piece *piece;
 
-    (void)state;
     pass_all(world, team);
     piece = sign(world, team, CI, false, true);
     APPLY(world, command_tag_delete, "eve", text_of("dev/shop/web0"),
@@ -575,14 +568,13 @@ static void test_kept__is_collected_after_its_image(void **state)
     world_close(world);
 }
 
-static void test_results__keep_their_meaning_below_the_level(void **state)
+static void test_results__keep_their_meaning_below_the_level(void **)
 {
     struct world *world = world_open(LEVEL_9 - 1);
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(&world->fixture);
     struct piece *piece = sign(world, &world->teams[0], CI, false, false);
 
-    (void)state;
     command_status_put_in(&command, &id, text_of("alice"), text_of("dev/shop/web0"), &world->image,
                           text_of("e2e"), STATUS_SUCCESS, BYTES_NONE, BYTES_NONE, 0);
     assert_int_equal(fixture_apply(&world->fixture, &command), ERROR_INVALID);

@@ -48,9 +48,8 @@ static void check_sbom(const char *text, const char *wanted)
     json_decref(document);
 }
 
-static void test_sbom__of_both_formats(void **state)
+static void test_sbom__of_both_formats(void **)
 {
-    (void)state;
     check_sbom("{\"spdxVersion\":\"SPDX-2.3\",\"creationInfo\":{\"created\":"
                "\"2026-01-02T03:04:05Z\"},\"packages\":[{\"name\":\"bash\",\"versionInfo\":\"5.2\","
                "\"licenseConcluded\":\"NOASSERTION\",\"licenseDeclared\":"
@@ -89,11 +88,10 @@ static void expect_license(const char *written, const char *denied)
     json_decref(licenses);
 }
 
-static void test_sbom__licenses_are_found_under_all_their_names(void **state)
+static void test_sbom__licenses_are_found_under_all_their_names(void **)
 {
     static const char name[] = "GNU General Public License, version 2 with the Classpath Exception";
 
-    (void)state;
     expect_license("GPL-3.0-only", "GPL-*");
     expect_license("GPL-3.0-only", "GPL-3.0");
     expect_license("gpl-3.0-only", "GPL-3.0-only");
@@ -125,14 +123,13 @@ static void test_sbom__licenses_are_found_under_all_their_names(void **state)
     expect_license("GPL-3.0-only", "GPL");
 }
 
-static void test_sbom__a_license_is_not_taken_for_another(void **state)
+static void test_sbom__a_license_is_not_taken_for_another(void **)
 {
     static const char *const pairs[][2] = {
         {"LGPL-2.1-only", "GPL-*"},  {"MIT", "MIT-*"},
         {"GPL-3.0-only", "GPL-2.0"}, {"GPL-3.0-only", "GPL-3.0-or-later"},
         {"NOASSERTION", "*"},        {"The license of GPLish things", "GPL-*"}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
         json_t *licenses = json_object();
 
@@ -145,9 +142,8 @@ static void test_sbom__a_license_is_not_taken_for_another(void **state)
     }
 }
 
-static void test_sbom__spdx_names_licenses_of_its_own_and_of_files(void **state)
+static void test_sbom__spdx_names_licenses_of_its_own_and_of_files(void **)
 {
-    (void)state;
     check_sbom(
         "{\"spdxVersion\":\"SPDX-2.3\",\"packages\":[{\"name\":\"a\",\"licenseDeclared\":"
         "\"LicenseRef\",\"licenseInfoFromFiles\":[\"MIT\",\"NOASSERTION\"]}],"
@@ -157,9 +153,8 @@ static void test_sbom__spdx_names_licenses_of_its_own_and_of_files(void **state)
         "\"packages\":[\"a\"]}");
 }
 
-static void test_sbom__package_urls_are_decoded(void **state)
+static void test_sbom__package_urls_are_decoded(void **)
 {
-    (void)state;
     check_sbom(
         "{\"bomFormat\":\"CycloneDX\",\"metadata\":{\"component\":{\"name\":\"web\"}},"
         "\"components\":[{\"purl\":\"pkg:deb/debian/libssl1.1@1.1.1n-0%2Bdeb11u4?arch=amd64\"},"
@@ -171,7 +166,7 @@ static void test_sbom__package_urls_are_decoded(void **state)
         "\"pkg:npm/%40vue/cli@5\",\"web\"]}");
 }
 
-static void test_sbom__licenses_are_kept_under_their_usual_names_and_no_others(void **state)
+static void test_sbom__licenses_are_kept_under_their_usual_names_and_no_others(void **)
 {
     static const char *const rows[][2] = {
         {"apache-2.0", "{'Apache-2.0': 'bash', 'Apache-*': 'bash'}"},
@@ -179,7 +174,6 @@ static void test_sbom__licenses_are_kept_under_their_usual_names_and_no_others(v
         {"LicenseRef-", "{'LicenseRef-': 'bash', '': null}"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         json_t *licenses = json_object();
 
@@ -190,11 +184,10 @@ static void test_sbom__licenses_are_kept_under_their_usual_names_and_no_others(v
 }
 
 /* The limit of 255 bytes falls into the last character of the name. */
-static void test_sbom__a_name_that_cannot_be_cut_is_kept_whole(void **state)
+static void test_sbom__a_name_that_cannot_be_cut_is_kept_whole(void **)
 {
     char text[400], wanted[400];
 
-    (void)state;
     snprintf(text, sizeof text,
              "{\"bomFormat\":\"CycloneDX\",\"components\":[{\"name\":\"%0254d\xc3\xa4\"}]}", 0);
     snprintf(wanted, sizeof wanted,
@@ -202,9 +195,8 @@ static void test_sbom__a_name_that_cannot_be_cut_is_kept_whole(void **state)
     check_sbom(text, wanted);
 }
 
-static void test_sbom__that_says_nothing_is_refused(void **state)
+static void test_sbom__that_says_nothing_is_refused(void **)
 {
-    (void)state;
     check_sbom("{}", NULL);
     check_sbom("{\"spdxVersion\":\"SPDX-2.3\",\"packages\":[]}", NULL);
     check_sbom("{\"bomFormat\":\"CycloneDX\"}", NULL);
@@ -212,14 +204,13 @@ static void test_sbom__that_says_nothing_is_refused(void **state)
     check_sbom("{\"bomFormat\":\"other\",\"components\":[{\"name\":\"a\"}]}", NULL);
 }
 
-static void test_sbom__that_nobody_signed_has_no_signer(void **state)
+static void test_sbom__that_nobody_signed_has_no_signer(void **)
 {
     static const char text[] = "{\"spdxVersion\":\"SPDX-2.3\",\"packages\":[{\"name\":\"bash\"}]}";
     struct evidence_filter by_anybody = {.signers = (const char *const[]){"ci", NULL}};
     struct evidence_fixture fixture;
     EVP_PKEY *key = EVP_EC_gen("P-256");
 
-    (void)state;
     evidence_setup(&fixture);
     fixture_trust(&fixture, "ci", key);
     json_array_append_new(fixture.layers,
@@ -257,12 +248,11 @@ static const char *type_of_document(const char *media_type, const char *text)
     return type;
 }
 
-static void test_sbom__of_a_type_that_says_little_is_known_by_its_content(void **state)
+static void test_sbom__of_a_type_that_says_little_is_known_by_its_content(void **)
 {
     static const char cyclonedx[] =
         "{\"bomFormat\":\"CycloneDX\",\"components\":[{\"name\":\"a\"}]}";
 
-    (void)state;
     assert_string_equal(type_of_document("sbom/example", cyclonedx),
                         "application/vnd.cyclonedx+json");
     assert_string_equal(type_of_document("text/spdx", "SPDXVersion: SPDX-2.3"), "text/spdx");
@@ -271,13 +261,12 @@ static void test_sbom__of_a_type_that_says_little_is_known_by_its_content(void *
 }
 
 /* As BuildKit writes them into the index. */
-static void test_statement__that_nobody_signed_is_seen(void **state)
+static void test_statement__that_nobody_signed_is_seen(void **)
 {
     static const char spdx[] = "{\"spdxVersion\":\"SPDX-2.3\",\"packages\":[{\"name\":\"bash\"}]}";
     struct evidence_fixture fixture;
     char *sbom, *build, *other;
 
-    (void)state;
     evidence_setup(&fixture);
     sbom = statement_about(&fixture, "https://spdx.dev/Document", spdx);
     build = statement_about(&fixture, "https://slsa.dev/provenance/v1", "{}");
@@ -312,12 +301,11 @@ static size_t count_documents(const char *artifact_type, const char *media_type)
     return n;
 }
 
-static void test_sbom__is_known_by_the_layer_or_the_manifest(void **state)
+static void test_sbom__is_known_by_the_layer_or_the_manifest(void **)
 {
     static const char type[] = "application/vnd.cyclonedx+json";
     static const char archive[] = "application/vnd.oci.image.layer.v1.tar";
 
-    (void)state;
     assert_int_equal(count_documents(NULL, type), 1);
     assert_int_equal(count_documents(NULL, "application/vnd.cyclonedx+json; version=1.6"), 1);
     assert_int_equal(count_documents(type, archive), 1);
@@ -326,7 +314,7 @@ static void test_sbom__is_known_by_the_layer_or_the_manifest(void **state)
 }
 
 /* Files and their relationships are most of a large SBOM. */
-static void test_sbom__of_a_large_image_is_read(void **state)
+static void test_sbom__of_a_large_image_is_read(void **)
 {
     enum { FILES = 400000, PACKAGES = 4000 };
     EVP_PKEY *key = EVP_EC_gen("P-256");
@@ -334,7 +322,6 @@ static void test_sbom__of_a_large_image_is_read(void **state)
     struct buffer text;
     char *statement;
 
-    (void)state;
     buffer_init(&text, EVIDENCE_PAYLOAD_MAX);
     buffer_append_string(&text, "{\"spdxVersion\":\"SPDX-2.3\",\"files\" : [{\"a\":\"]\\\"}\"}");
     for (int i = 0; i < FILES; i++) {

@@ -354,12 +354,11 @@ static struct gate_outcome outcome_after(enum change change)
     return outcome;
 }
 
-static void test_result__that_is_not_current_is_awaited_with_its_own_cause(void **state)
+static void test_result__that_is_not_current_is_awaited_with_its_own_cause(void **)
 {
     static struct gate_outcome outcomes[CHANGES_N];
     char name[32];
 
-    (void)state;
     for (enum change change = 0; change < CHANGES_N; change++) {
         snprintf(name, sizeof name, "change %d", (int)change);
         outcomes[change] = outcome_after(change);
@@ -370,11 +369,9 @@ static void test_result__that_is_not_current_is_awaited_with_its_own_cause(void 
     }
 }
 
-static bool answer_with(void *findings, const struct scan_record *row, const json_t *question,
-                        const struct digest *digest, struct buffer *excerpt)
+static bool answer_with(void *findings, const struct scan_record *, const json_t *question,
+                        const struct digest *, struct buffer *excerpt)
 {
-    (void)row;
-    (void)digest;
     scan_judge_answer(question, findings, excerpt);
     return true;
 }
@@ -561,7 +558,7 @@ static struct pipeline *parse_pipeline(const char *members)
     return pipeline;
 }
 
-static void test_pipeline__refuses_old_workers_only_in_an_enforced_gate(void **state)
+static void test_pipeline__refuses_old_workers_only_in_an_enforced_gate(void **)
 {
     static const struct {
         const char *members, *scanner;
@@ -576,7 +573,6 @@ static void test_pipeline__refuses_old_workers_only_in_an_enforced_gate(void **s
         {",'allowIncomplete':['end_of_life']", "trivy", true},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct pipeline *pipeline = parse_pipeline(rows[i].members);
 

@@ -26,9 +26,8 @@ static void expect(const char *id, const char *aliases, const char *package, con
     json_decref(set);
 }
 
-static void test_scan_exceptions__cover_only_their_id_and_package(void **state)
+static void test_scan_exceptions__cover_only_their_id_and_package(void **)
 {
-    (void)state;
     expect("CVE-1", "[]", "anything", "[\"one\"]");
     expect("cve-1", "[]", "", "[\"one\"]");
     expect("CVE-11", "[]", "anything", "null");
@@ -38,9 +37,8 @@ static void test_scan_exceptions__cover_only_their_id_and_package(void **state)
     assert_null(scan_exceptions_match(NULL, NULL, "CVE-1", ""));
 }
 
-static void test_scan_exceptions__an_advisory_needs_one_for_each_of_its_cves(void **state)
+static void test_scan_exceptions__an_advisory_needs_one_for_each_of_its_cves(void **)
 {
-    (void)state;
     expect("GHSA-xyz", "[\"CVE-1\"]", "a", "[\"one\"]");
     expect("CVE-3", "[\"GHSA-abc\"]", "a", "[\"advisory\"]");
     expect("ALAS-1", "[\"CVE-1\", \"CVE-3\"]", "a", "null");

@@ -64,11 +64,10 @@ static enum error reduce(struct scan_run run, const char *report, struct scan_re
     return error;
 }
 
-static void test_scan_result__keeps_all_that_is_read_of_a_report(void **state)
+static void test_scan_result__keeps_all_that_is_read_of_a_report(void **)
 {
     static const char *const cases[][2] = {{"trivy", OF_TRIVY(ONE "," TWO)}, {"grype", of_grype}};
 
-    (void)state;
     for (size_t i = 0; i < 2; i++) {
         const struct scan_run run = run_of(cases[i][0]);
         json_t *report = json_loads(cases[i][1], 0, NULL), *whole = json_object();
@@ -108,11 +107,10 @@ static bool has_findings_of_one_and_two(struct scan_run run, const char *report)
     return digest_equal(&first.findings, &second.findings);
 }
 
-static void test_scan_result__the_fingerprint_is_of_the_findings_alone(void **state)
+static void test_scan_result__the_fingerprint_is_of_the_findings_alone(void **)
 {
     struct scan_run later = run_of("trivy");
 
-    (void)state;
     later.database_ms += 5000;
     later.finished_ms += 5000;
     assert_true(has_findings_of_one_and_two(later, OF_TRIVY(TWO "," ONE)));
@@ -124,14 +122,13 @@ static void test_scan_result__the_fingerprint_is_of_the_findings_alone(void **st
     assert_false(has_findings_of_one_and_two(later, OF_TRIVY(ONE "," TWO)));
 }
 
-static void test_scan_result__advisories_are_only_in_the_blob(void **state)
+static void test_scan_result__advisories_are_only_in_the_blob(void **)
 {
     json_t *set = json_object();
     struct buffer findings, summary;
     struct scan_reduced result;
     struct digest without;
 
-    (void)state;
     assert_int_equal(reduce(run_of("trivy"), OF_TRIVY(ONE "," TWO), &result), OK);
     advisories_unpack(set, json_object_get(result.details, "advisories"));
     assert_quoted_members("set", set, "{'CVE-1': {'title': 'long'}, 'CVE-2': {'title': 'long'}}");
@@ -149,13 +146,12 @@ static void test_scan_result__advisories_are_only_in_the_blob(void **state)
     json_decref(set);
 }
 
-static void test_scan_result__gaps_are_part_of_the_fingerprint(void **state)
+static void test_scan_result__gaps_are_part_of_the_fingerprint(void **)
 {
     json_t *gaps = json_array();
     struct scan_run run = run_of("trivy");
     struct scan_reduced whole, incomplete;
 
-    (void)state;
     run.gaps = gaps;
     assert_false(has_findings_of_one_and_two(run, OF_TRIVY(ONE "," TWO)));
     assert_int_equal(reduce(run, OF_TRIVY(ONE), &whole), OK);
@@ -171,14 +167,13 @@ static void test_scan_result__gaps_are_part_of_the_fingerprint(void **state)
     json_decref(gaps);
 }
 
-static void test_report__keeps_the_end_of_life_that_it_admits(void **state)
+static void test_report__keeps_the_end_of_life_that_it_admits(void **)
 {
     static const char *const reports[] = {
         "{\"SchemaVersion\":2,\"Metadata\":{\"OS\":{\"Family\":\"debian\",\"EOSL\":true}}}",
         "{\"matches\":[],\"alertsByPackage\":[{\"alerts\":[{\"type\":\"distro-eol\"}]}]}",
         OF_TRIVY(ONE)};
 
-    (void)state;
     for (size_t i = 0; i < 3; i++) {
         json_t *report = json_loads(reports[i], 0, NULL), *details = json_object();
         struct refusal refusal;
@@ -191,12 +186,11 @@ static void test_report__keeps_the_end_of_life_that_it_admits(void **state)
     }
 }
 
-static void test_scan_result__without_packages_it_is_about_nothing(void **state)
+static void test_scan_result__without_packages_it_is_about_nothing(void **)
 {
     struct scan_run run = run_of("trivy");
     struct scan_reduced result;
 
-    (void)state;
     run.n_packages = 0;
     run.system = "evil\x1b[2J";
     assert_int_equal(reduce(run, OF_TRIVY(""), &result), OK);
@@ -205,23 +199,21 @@ static void test_scan_result__without_packages_it_is_about_nothing(void **state)
     json_decref(result.details);
 }
 
-static void test_scan_result__packages_without_a_system_are_something(void **state)
+static void test_scan_result__packages_without_a_system_are_something(void **)
 {
     struct scan_reduced result;
 
-    (void)state;
     assert_int_equal(
         reduce(run_of("grype"), "{\"distro\":{\"name\":\"\"},\"matches\":[]}", &result), OK);
     assert_null(json_object_get(result.details, "nothing"));
     json_decref(result.details);
 }
 
-static void test_scan_result__other_images_and_reports_are_refused(void **state)
+static void test_scan_result__other_images_and_reports_are_refused(void **)
 {
     struct scan_run run = run_of("trivy");
     struct scan_reduced result;
 
-    (void)state;
     assert_int_equal(reduce(run, "{}", &result), ERROR_INVALID);
     assert_int_equal(reduce(run, "[]", &result), ERROR_INVALID);
     assert_int_equal(reduce(run, of_grype, &result), ERROR_INVALID);
@@ -231,7 +223,7 @@ static void test_scan_result__other_images_and_reports_are_refused(void **state)
     assert_null(result.details);
 }
 
-static void test_scan_result__every_changed_byte_of_an_envelope_is_refused(void **state)
+static void test_scan_result__every_changed_byte_of_an_envelope_is_refused(void **)
 {
     struct scan_unchanged image = {digest_of_text("image"), digest_of_text("findings")};
     struct scan_unchanged_list same = {"0.70.0", 1000000, &image, 1};
@@ -241,7 +233,6 @@ static void test_scan_result__every_changed_byte_of_an_envelope_is_refused(void 
     struct buffer text;
     struct reason why;
 
-    (void)state;
     signature_make_key(private_key, public_key);
     buffer_init(&text, SCAN_ENVELOPE_MAX);
     assert_int_equal(scan_envelope_sign(statement, private_key, &text, &why), OK);
@@ -263,7 +254,7 @@ static void test_scan_result__every_changed_byte_of_an_envelope_is_refused(void 
     json_decref(statement);
 }
 
-static void test_scan_result__each_member_is_checked(void **state)
+static void test_scan_result__each_member_is_checked(void **)
 {
     static const struct {
         const char *part, *member, *value;
@@ -285,7 +276,6 @@ static void test_scan_result__each_member_is_checked(void **state)
     };
     const struct scan_run run = run_of("trivy");
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         json_t *statement = statement_of(run, OF_TRIVY(ONE));
         json_t *predicate = json_object_get(statement, "predicate");
@@ -303,13 +293,12 @@ static void test_scan_result__each_member_is_checked(void **state)
     }
 }
 
-static void test_scan_result__the_lists_of_packages_are_optional_and_limited(void **state)
+static void test_scan_result__the_lists_of_packages_are_optional_and_limited(void **)
 {
     char *names = memory_zero(SCAN_INSTALLED_MAX + 2);
     struct scan_run run = run_of("trivy");
     struct scan_reduced result;
 
-    (void)state;
     run.packages = (struct digest){};
     assert_int_equal(reduce(run, OF_TRIVY(ONE), &result), OK);
     assert_int_equal(result.packages.algorithm, 0);
@@ -335,14 +324,13 @@ static enum error read_same(json_t *statement, struct scan_unchanged_list *out)
     return error;
 }
 
-static void test_same__each_image_has_its_own_findings(void **state)
+static void test_same__each_image_has_its_own_findings(void **)
 {
     struct scan_unchanged images[] = {{digest_of_text("one"), digest_of_text("clean")},
                                       {digest_of_text("two"), digest_of_text("bad")}};
     const struct scan_unchanged_list same = {"0.70.0", 1000000, images, 2};
     struct scan_unchanged_list read;
 
-    (void)state;
     assert_int_equal(read_same(scan_same_statement(&same), &read), OK);
     assert_int_equal(read.n_images, 2);
     for (size_t i = 0; i < 2; i++) {
@@ -358,12 +346,11 @@ static void test_same__each_image_has_its_own_findings(void **state)
     }
 }
 
-static void test_same__the_number_of_images_is_limited(void **state)
+static void test_same__the_number_of_images_is_limited(void **)
 {
     struct scan_unchanged *images = memory_zero((SCAN_UNCHANGED_MAX + 1) * sizeof *images);
     struct scan_unchanged_list same = {"0.70.0", 1000000, images, 0}, read;
 
-    (void)state;
     for (size_t i = 0; i <= SCAN_UNCHANGED_MAX; i++) {
         images[i] = (struct scan_unchanged){digest_of_text("image"), digest_of_text("findings")};
     }
@@ -376,11 +363,10 @@ static void test_same__the_number_of_images_is_limited(void **state)
     free(images);
 }
 
-static void test_gaps__are_listed_once_and_in_plain_text(void **state)
+static void test_gaps__are_listed_once_and_in_plain_text(void **)
 {
     json_t *gaps = json_array(), *details = json_pack("{s:o}", "incomplete", gaps), *shown;
 
-    (void)state;
     scan_gaps_add(gaps, SCAN_GAP_UNKNOWN_LAYERS, "a\x1b\x7f ~");
     scan_gaps_add(gaps, SCAN_GAP_UNREAD_SYSTEM, "first");
     scan_gaps_add(gaps, SCAN_GAP_UNREAD_SYSTEM, "second");
@@ -399,13 +385,12 @@ static void test_gaps__are_listed_once_and_in_plain_text(void **state)
     json_decref(details);
 }
 
-static void test_scan_result__its_summary_has_only_numbers(void **state)
+static void test_scan_result__its_summary_has_only_numbers(void **)
 {
     struct buffer findings, summary;
     struct scan_reduced result;
     json_t *read;
 
-    (void)state;
     buffer_init(&findings, SCAN_BLOB_MAX);
     buffer_init(&summary, SCAN_BLOB_MAX);
     assert_int_equal(reduce(run_of("trivy"), OF_TRIVY(ONE "," TWO), &result), OK);
@@ -426,7 +411,7 @@ static void test_scan_result__its_summary_has_only_numbers(void **state)
     buffer_release(&summary);
 }
 
-static void test_signature__needs_a_whole_key_and_a_whole_signature(void **state)
+static void test_signature__needs_a_whole_key_and_a_whole_signature(void **)
 {
     const struct bytes message = BYTES_LITERAL("message");
     uint8_t private_key[SIGNATURE_KEY_SIZE], public_key[SIGNATURE_KEY_SIZE];
@@ -434,7 +419,6 @@ static void test_signature__needs_a_whole_key_and_a_whole_signature(void **state
     const struct bytes key = bytes_of(read, sizeof read), signature = bytes_of(raw, sizeof raw);
     struct buffer pem;
 
-    (void)state;
     signature_make_key(private_key, public_key);
     signature_sign(private_key, message, raw);
     buffer_init(&pem, 1024);

@@ -56,11 +56,10 @@ static size_t search(const char *id, const char *package, char text[200])
     return n;
 }
 
-static void test_scan_search__finds_a_vulnerability_by_any_of_its_names(void **state)
+static void test_scan_search__finds_a_vulnerability_by_any_of_its_names(void **)
 {
     char text[200];
 
-    (void)state;
     assert_int_equal(search("cve-2026-1111", "", text), 1);
     assert_string_equal(text, "CVE-2026-1111 openssl 3.0.1 critical fixable");
     assert_int_equal(search("GHSA-ABCD-efgh-ijkl", "", text), 1);
@@ -70,11 +69,10 @@ static void test_scan_search__finds_a_vulnerability_by_any_of_its_names(void **s
     assert_int_equal(search("CVE-2026-111", "", text), 0);
 }
 
-static void test_scan_search__finds_what_a_long_report_keeps_in_short(void **state)
+static void test_scan_search__finds_what_a_long_report_keeps_in_short(void **)
 {
     char text[200];
 
-    (void)state;
     assert_int_equal(search("CVE-2024-11", "", text), 1);
     assert_string_equal(text, "CVE-2024-11 - - unknown");
     assert_int_equal(search("CVE-2024-222", "", text), 1);
@@ -82,11 +80,10 @@ static void test_scan_search__finds_what_a_long_report_keeps_in_short(void **sta
     assert_int_equal(search("CVE-2024-22", "", text), 0);
 }
 
-static void test_scan_search__finds_a_package(void **state)
+static void test_scan_search__finds_a_package(void **)
 {
     char text[200];
 
-    (void)state;
     assert_int_equal(search("", "openssl", text), 2);
     assert_int_equal(search("", "@angular/core", text), 1);
     assert_int_equal(search("CVE-2026-2", "openssl", text), 1);
@@ -94,12 +91,11 @@ static void test_scan_search__finds_a_package(void **state)
     assert_int_equal(search("", "open", text), 0);
 }
 
-static void test_scan_search__looks_quickly_first(void **state)
+static void test_scan_search__looks_quickly_first(void **)
 {
     struct scan_query query;
     char longer[SCAN_QUERY_MAX + 2];
 
-    (void)state;
     assert_int_equal(scan_query_read(BYTES_LITERAL("CVE-2026-9999"), BYTES_NONE, &query, NULL), OK);
     assert_false(scan_query_may_match(&query, bytes_of_string(report)));
     assert_int_equal(scan_query_read(BYTES_NONE, BYTES_LITERAL("busybox"), &query, NULL), OK);
@@ -133,11 +129,10 @@ static size_t search_installed(const char *package, const char *installed, bool 
     return n;
 }
 
-static void test_scan_search__finds_installed_packages(void **state)
+static void test_scan_search__finds_installed_packages(void **)
 {
     struct buffer many;
 
-    (void)state;
     assert_int_equal(search_installed("openssl", "openssl\t3.0.1\n", false), 2);
     assert_int_equal(search_installed("org:openssl", "openssl\t3.0.1\nopenssl\t1.1\n", false), 3);
     assert_int_equal(search_installed("log4j", "a:log4j\t2\nlog4j-api\t3\nb\tlog4j\n", false), 1);
@@ -166,13 +161,12 @@ static json_t *trivy_entry(unsigned number, const char *severity, const char *fi
                      "PkgName", "openssl", "Severity", severity, "FixedVersion", fix);
 }
 
-static void test_scan_each__has_the_fixed_versions_of_the_most_severe(void **state)
+static void test_scan_each__has_the_fixed_versions_of_the_most_severe(void **)
 {
     json_t *found = json_array(), *details = json_object(), *fixes = json_object();
     json_t *trivy = json_pack("{s:[{s:o}]}", "Results", "Vulnerabilities", found);
     struct refusal refusal = {""};
 
-    (void)state;
     for (unsigned i = 100; i < 2100; i++) {
         json_array_append_new(found, trivy_entry(i, "LOW", "1:3.0.12-1~deb12u1"));
     }

@@ -83,11 +83,10 @@ static void test_scanner_vote__one_is_enough_to_delete_many_results(void **state
     assert_half_deleted(fixture, false);
 }
 
-static void test_scanner_vote__not_below_its_level(void **state)
+static void test_scanner_vote__not_below_its_level(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     shop_open_at(&fixture, LEVEL_7);
     assert_int_equal(shop_pipeline(&fixture, "shop", GUARDED("shop", SCANNER_KEYS ",")), OK);
     scanner_cover(&fixture, "**");

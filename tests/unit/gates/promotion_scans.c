@@ -51,7 +51,7 @@ static void expect_in(const char *text, const char *const *parts)
     free(written);
 }
 
-static void test_vulnerabilities__of_in_toto(void **state)
+static void test_vulnerabilities__of_in_toto(void **)
 {
     static const char *const parts[] = {
         "\"critical\":{\"fixable\":[\"CVE-1 openssl\"],\"unfixable\":[]}",
@@ -62,7 +62,6 @@ static void test_vulnerabilities__of_in_toto(void **state)
         "\"dbTime\":\"2026-08-06T17:45:50.520Z\"",
         NULL};
 
-    (void)state;
     expect_in("{\"scanner\":{\"uri\":\"pkg:github/x/y\",\"db\":{\"lastUpdate\":"
               "\"2026-08-06T17:45:50.52Z\"},\"result\":["
               "{\"id\":\"CVE-1\",\"severity\":[{\"method\":\"nvd\",\"score\":\"medium\"},"
@@ -83,13 +82,12 @@ static void test_vulnerabilities__of_in_toto(void **state)
     "\"version\":\"1\",\"purl\":\"pkg:deb/debian/x@1?arch=" arch "\"}}"
 #define GRYPE(matches) "{\"matches\":[" matches "],\"descriptor\":{\"name\":\"grype\"}}"
 
-static void test_vulnerabilities__of_one_architecture_tell_it(void **state)
+static void test_vulnerabilities__of_one_architecture_tell_it(void **)
 {
     static const char *const arch[] = {"\"arch\":\"amd64\"", NULL};
     const char *code;
     char *written;
 
-    (void)state;
     expect_in(GRYPE(OF_ARCH("all") "," OF_ARCH("amd64")), arch);
     written = scan(GRYPE(OF_ARCH("amd64") "," OF_ARCH("i386")), &code);
     assert_non_null(written);
@@ -97,7 +95,7 @@ static void test_vulnerabilities__of_one_architecture_tell_it(void **state)
     free(written);
 }
 
-static void test_vulnerabilities__of_trivy_and_grype(void **state)
+static void test_vulnerabilities__of_trivy_and_grype(void **)
 {
     static const char *const trivy[] = {
         "\"high\":{\"fixable\":[\"CVE-1 busybox\"],\"unfixable\":[\"CVE-2 ssl_client\"]}", NULL};
@@ -107,7 +105,6 @@ static void test_vulnerabilities__of_trivy_and_grype(void **state)
         "\"dbTime\":\"2026-12-20T06:30:00.000Z\"", "\"aliases\":{\"GHSA-1\":[\"CVE-2021-44228\"]}",
         NULL};
 
-    (void)state;
     expect_in("{\"scanner\":{\"result\":{\"SchemaVersion\":2,\"Results\":[{\"Vulnerabilities\":["
               "{\"VulnerabilityID\":\"CVE-1\",\"PkgName\":\"busybox\",\"FixedVersion\":\"1.2\","
               "\"Severity\":\"HIGH\"},{\"VulnerabilityID\":\"CVE-2\",\"PkgName\":\"ssl_client\","
@@ -123,7 +120,7 @@ static void test_vulnerabilities__of_trivy_and_grype(void **state)
               grype);
 }
 
-static void test_vulnerabilities__of_osv_scanner(void **state)
+static void test_vulnerabilities__of_osv_scanner(void **)
 {
     static const char *const parts[] = {
         "\"critical\":{\"fixable\":[\"CVE-2021-3121 protobuf\"],\"unfixable\":[]}",
@@ -132,7 +129,6 @@ static void test_vulnerabilities__of_osv_scanner(void **state)
     const char *code;
     char *written;
 
-    (void)state;
     expect_in(
         "{\"scanner\":{\"result\":{\"results\":[{\"source\":{\"path\":\"go.mod\"},\"packages\":["
         "{\"package\":{\"name\":\"protobuf\",\"version\":\"1.3.1\"},\"vulnerabilities\":["
@@ -161,9 +157,8 @@ static void expect_severity(const char *ratings, const char *wanted)
 }
 
 /* Scores are those that the calculators of FIRST and NVD give for these vectors. */
-static void test_vulnerabilities__are_rated_by_words_scores_and_vectors(void **state)
+static void test_vulnerabilities__are_rated_by_words_scores_and_vectors(void **)
 {
-    (void)state;
     expect_severity("[{\"score\":\"Important\"}]", "high");
     expect_severity("[{\"score\":\"moderate\"}]", "medium");
     expect_severity("[{\"score\":\"unimportant\"}]", "low");
@@ -184,9 +179,8 @@ static void test_vulnerabilities__are_rated_by_words_scores_and_vectors(void **s
         "medium");
 }
 
-static void test_vulnerabilities__with_a_rating_that_cannot_be_read_are_critical(void **state)
+static void test_vulnerabilities__with_a_rating_that_cannot_be_read_are_critical(void **)
 {
-    (void)state;
     expect_severity("[{\"score\":\"awful\"}]", "critical");
     expect_severity("[{\"score\":\"CVSS:3.1/AV:N\"}]", "critical");
     expect_severity("[{\"score\":\"CVSS:9.0/AV:N\"}]", "critical");
@@ -196,7 +190,7 @@ static void test_vulnerabilities__with_a_rating_that_cannot_be_read_are_critical
     expect_severity("[{\"score\":\"awful\"},{\"score\":\"low\"}]", "low");
 }
 
-static void test_cvss__scores_of_the_specifications(void **state)
+static void test_cvss__scores_of_the_specifications(void **)
 {
     static const struct {
         const char *vector;
@@ -216,7 +210,6 @@ static void test_cvss__scores_of_the_specifications(void **state)
         {"CVSS:4.0/AV:N/AC:L/AT:N/PR:N/UI:P/VC:N/VI:N/VA:N/SC:L/SI:L/SA:N", 6.1},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof examples / sizeof examples[0]; i++) {
         double score = -1;
 
@@ -227,7 +220,7 @@ static void test_cvss__scores_of_the_specifications(void **state)
     }
 }
 
-static void test_cvss__a_vector_needs_every_base_metric(void **state)
+static void test_cvss__a_vector_needs_every_base_metric(void **)
 {
     static const char *const vectors[] = {
         "CVSS:3.1/AV:N/AC:L/PR:N/UI:N/S:U/C:H/I:H",
@@ -239,7 +232,6 @@ static void test_cvss__a_vector_needs_every_base_metric(void **state)
         "AV:N/AC:L/Au:N/C:N/I:N"};
     double score;
 
-    (void)state;
     for (size_t i = 0; i < sizeof vectors / sizeof vectors[0]; i++) {
         if (cvss_score(vectors[i], &score)) {
             fail_msg("%s has the score %f", vectors[i], score);
@@ -247,23 +239,21 @@ static void test_cvss__a_vector_needs_every_base_metric(void **state)
     }
 }
 
-static void test_vulnerabilities__a_rating_of_more_than_300_characters_is_not_read(void **state)
+static void test_vulnerabilities__a_rating_of_more_than_300_characters_is_not_read(void **)
 {
     char rating[320];
 
-    (void)state;
     snprintf(rating, sizeof rating, "\"%0300d\"", 1);
     expect_severity(rating, "low");
     snprintf(rating, sizeof rating, "\"%0301d\"", 1);
     expect_severity(rating, "critical");
 }
 
-static void test_vulnerabilities__count_once_for_each_version(void **state)
+static void test_vulnerabilities__count_once_for_each_version(void **)
 {
     static const char *const trivy[] = {"[\"CVE-1 busybox\",\"CVE-1 busybox@1.37\"]", NULL};
     static const char *const grype[] = {"[\"CVE-1 avro\",\"CVE-1 avro@1.9.2\"]", NULL};
 
-    (void)state;
     expect_in(
         "{\"scanner\":{\"result\":{\"SchemaVersion\":2,\"Results\":[{\"Vulnerabilities\":["
         "{\"VulnerabilityID\":\"CVE-1\",\"PkgName\":\"busybox\",\"InstalledVersion\":\"1.36\"},"
@@ -279,7 +269,7 @@ static void test_vulnerabilities__count_once_for_each_version(void **state)
 }
 
 /* All of a large report count; packages are named as far as there is room. */
-static void test_vulnerabilities__of_a_large_report_keep_their_ids(void **state)
+static void test_vulnerabilities__of_a_large_report_keep_their_ids(void **)
 {
     json_t *result = json_array(), *details = json_object();
     json_t *scanner = json_pack("{s:o}", "result", result);
@@ -287,7 +277,6 @@ static void test_vulnerabilities__of_a_large_report_keep_their_ids(void **state)
     const json_t *low, *high;
     char id[40];
 
-    (void)state;
     for (int i = 0; i < 2500; i++) {
         snprintf(id, sizeof id, "CVE-2026-%d", 10000 + i);
         json_array_append_new(result, json_pack("{s:s, s:s, s:[{s:s}]}", "id", id, "severity",
@@ -308,24 +297,22 @@ static void test_vulnerabilities__of_a_large_report_keep_their_ids(void **state)
     json_decref(scanner);
 }
 
-static void test_vulnerabilities__with_an_id_cut_within_a_character_are_text(void **state)
+static void test_vulnerabilities__with_an_id_cut_within_a_character_are_text(void **)
 {
     static const char *const parts[] = {"\"fixable\":[\"000", NULL};
     char text[300];
 
-    (void)state;
     snprintf(text, sizeof text,
              "{\"scanner\":{\"result\":[{\"id\":\"%059d\xc3\xa4\",\"aliases\":[\"CVE-1\"]}]}}", 0);
     expect_in(text, parts);
 }
 
-static void test_vulnerabilities__of_another_form_are_refused(void **state)
+static void test_vulnerabilities__of_another_form_are_refused(void **)
 {
     static const char *const texts[] = {"{}", "{\"scanner\":{}}", "{\"scanner\":{\"result\":{}}}",
                                         "{\"scanner\":{\"result\":\"none\"}}",
                                         "{\"scanner\":{\"result\":[{\"severity\":[]}]}}"};
 
-    (void)state;
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         const char *code;
 
@@ -346,7 +333,7 @@ static void test_vulnerabilities__of_another_form_are_refused(void **state)
     "\"applications\":[{\"packageManager\":\"npm\",\"vulnerabilities\":[{\"id\":\"SNYK-JS-MS-1\"," \
     "\"severity\":\"low\",\"packageName\":\"ms\",\"version\":\"1\",\"fixedIn\":[\"2\"]}]}]}"
 
-static void test_vulnerabilities__of_snyk(void **state)
+static void test_vulnerabilities__of_snyk(void **)
 {
     static const char *const parts[] = {
         "\"critical\":{\"fixable\":[],\"unfixable\":[\"CVE-2023-45853 zlib1g\"]}",
@@ -357,7 +344,6 @@ static void test_vulnerabilities__of_snyk(void **state)
         NULL};
     const char *code;
 
-    (void)state;
     expect_in("{\"scanner\":{\"result\":" SNYK "}}", parts);
     /* Signed as it is: one project, or several. */
     expect_in(SNYK, parts);
@@ -366,14 +352,13 @@ static void test_vulnerabilities__of_snyk(void **state)
     assert_null(scan("[" SNYK ",{\"ok\":false,\"error\":\"no token\"}]", &code));
 }
 
-static void test_vulnerabilities__of_clair(void **state)
+static void test_vulnerabilities__of_clair(void **)
 {
     static const char *const parts[] = {
         "\"high\":{\"fixable\":[\"RHSA-2021:1610 curl\",\"RHSA-2021:1610 "
         "libcurl\"],\"unfixable\":[]}",
         "\"aliases\":{\"RHSA-2021:1610\":[\"CVE-2020-8284\",\"CVE-2020-8285\"]}", NULL};
 
-    (void)state;
     expect_in(
         "{\"manifest_hash\":\"sha256:0\",\"packages\":{\"1\":{\"name\":\"curl\",\"version\":"
         "\"7.61\"},\"2\":{\"name\":\"libcurl\",\"version\":\"7.61\"}},\"vulnerabilities\":{"
@@ -385,7 +370,7 @@ static void test_vulnerabilities__of_clair(void **state)
         parts);
 }
 
-static void test_vulnerabilities__of_docker_scout_and_gitlab(void **state)
+static void test_vulnerabilities__of_docker_scout_and_gitlab(void **)
 {
     static const char *const scout[] = {
         "\"high\":{\"fixable\":[\"CVE-1 alpine/openssl\"],\"unfixable\":[\"CVE-2 "
@@ -396,7 +381,6 @@ static void test_vulnerabilities__of_docker_scout_and_gitlab(void **state)
         "\"time\":\"2026-12-20T06:30:00.000Z\"", NULL};
     const char *code;
 
-    (void)state;
     expect_in(
         "[{\"purl\":\"pkg:apk/alpine/openssl@3.3.7-r1?os_name=alpine\",\"vulnerabilities\":["
         "{\"source_id\":\"CVE-1\",\"cvss\":{\"severity\":\"HIGH\"},\"fixed_by\":\"3.3.7-r2\"},"
@@ -429,9 +413,8 @@ static void expect_refusal(const char *text, const char *part)
     json_decref(predicate);
 }
 
-static void test_vulnerabilities__a_refusal_says_what_was_found(void **state)
+static void test_vulnerabilities__a_refusal_says_what_was_found(void **)
 {
-    (void)state;
     expect_refusal(
         "{\"scanner\":{\"result\":{\"version\":\"2.1.0\",\"runs\":[{\"tool\":{\"driver\":{"
         "\"name\":\"Trivy\"}},\"results\":[]}]}}}",
@@ -446,7 +429,7 @@ static void test_vulnerabilities__a_refusal_says_what_was_found(void **state)
                    "must be a list");
 }
 
-static void test_vulnerabilities__a_scanner_that_looked_at_nothing_says_so(void **state)
+static void test_vulnerabilities__a_scanner_that_looked_at_nothing_says_so(void **)
 {
     static const char *const texts[] = {
         "{\"scanner\":{\"result\":{\"SchemaVersion\":2,\"ArtifactName\":\"web\"}}}",
@@ -460,7 +443,6 @@ static void test_vulnerabilities__a_scanner_that_looked_at_nothing_says_so(void 
     const char *code;
     char *written;
 
-    (void)state;
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         expect_in(texts[i], (const char *const[]){"\"nothing\":", NULL});
     }
@@ -493,7 +475,7 @@ static json_t *details_of(const char *quoted)
     "{'manifest_hash': '', 'packages': {'1': {}}, 'vulnerabilities': {'9': {'name': 'A'}}, "       \
     "'package_vulnerabilities': {" joined "}}"
 
-static void test_vulnerabilities__a_report_counts_if_any_part_of_it_saw_packages(void **state)
+static void test_vulnerabilities__a_report_counts_if_any_part_of_it_saw_packages(void **)
 {
     static const struct {
         const char *name, *report, *result;
@@ -514,7 +496,6 @@ static void test_vulnerabilities__a_report_counts_if_any_part_of_it_saw_packages
         {"Clair, a finding of no package", CLAIR(""), "refused"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         json_t *details = details_of(rows[i].report);
         const char *result = details == NULL                               ? "refused"
@@ -534,7 +515,7 @@ static void test_vulnerabilities__a_report_counts_if_any_part_of_it_saw_packages
 #define FIX(id, text)  LOW(id, ", 'FixedVersion': '" text "'")
 #define AT(version)    LOW("A", ", 'PkgName': 'p', 'InstalledVersion': '" version "'")
 
-static void test_vulnerabilities__keep_their_fixes_and_versions(void **state)
+static void test_vulnerabilities__keep_their_fixes_and_versions(void **)
 {
     static const struct {
         const char *name, *report, *low, *details;
@@ -553,7 +534,6 @@ static void test_vulnerabilities__keep_their_fixes_and_versions(void **state)
          "{'unfixable': ['A p', 'A p']}", "{'versions': {'p': ['1']}}"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         json_t *details = details_of(rows[i].report);
 
@@ -569,11 +549,10 @@ static void test_vulnerabilities__keep_their_fixes_and_versions(void **state)
 
 /* --- long reports ----------------------------------------------------------------------------- */
 
-static void test_vulnerabilities__keep_all_aliases(void **state)
+static void test_vulnerabilities__keep_all_aliases(void **)
 {
     static const char *const parts[] = {"\"A9\",\"CVE-7\",\"B1\"", NULL};
 
-    (void)state;
     expect_in(
         "{\"scanner\":{\"result\":[{\"id\":\"X\",\"aliases\":[\"A1\",\"A2\",\"A3\",\"A4\",\"A5\","
         "\"A6\",\"A7\",\"A8\",\"A9\",\"CVE-7\"]},{\"id\":\"X\",\"aliases\":[\"A1\",\"B1\"]}]}}",
@@ -581,7 +560,7 @@ static void test_vulnerabilities__keep_all_aliases(void **state)
 }
 
 /* A report has 1,500 vulnerabilities with two ids each. The ids are kept in a short form. */
-static void test_vulnerabilities__of_a_long_report_keep_their_ids_in_short(void **state)
+static void test_vulnerabilities__of_a_long_report_keep_their_ids_in_short(void **)
 {
     json_t *result = json_array(), *details = json_object();
     json_t *scanner = json_pack("{s:o}", "result", result);
@@ -589,7 +568,6 @@ static void test_vulnerabilities__of_a_long_report_keep_their_ids_in_short(void 
     const json_t *unnamed;
     char id[40], alias[40];
 
-    (void)state;
     for (int i = 0; i < 1500; i++) {
         snprintf(id, sizeof id, "GHSA-jfh8-%04d-5v3q", i);
         snprintf(alias, sizeof alias, "CVE-2026-%d", 10000 + i);
@@ -609,7 +587,7 @@ static void test_vulnerabilities__of_a_long_report_keep_their_ids_in_short(void 
 
 /* A report has 20,000 vulnerabilities. The unimportant ones are only counted, and the others are
  * kept in full. */
-static void test_vulnerabilities__of_a_huge_report_are_counted(void **state)
+static void test_vulnerabilities__of_a_huge_report_are_counted(void **)
 {
     json_t *result = json_array(), *details = json_object();
     json_t *scanner = json_pack("{s:o}", "result", result);
@@ -617,7 +595,6 @@ static void test_vulnerabilities__of_a_huge_report_are_counted(void **state)
     const json_t *lists;
     char id[40], alias[40];
 
-    (void)state;
     for (int i = 0; i < 20000; i++) {
         snprintf(id, sizeof id, "GHSA-%d", i);
         snprintf(alias, sizeof alias, "CVE-2026-%d", i);
@@ -673,11 +650,10 @@ static const json_t *fixable_of(const json_t *details, const char *severity)
                            "fixable");
 }
 
-static void test_vulnerabilities__versions_give_way_to_the_packages_of_severe_ones(void **state)
+static void test_vulnerabilities__versions_give_way_to_the_packages_of_severe_ones(void **)
 {
     json_t *list = json_array(), *details;
 
-    (void)state;
     add_findings(list, 1500, "critical", "1.2.3-4+deb12u4");
     details = fitted(list);
     assert_quoted_members("details", details, "{'versions': null, 'truncated': null}");
@@ -686,14 +662,13 @@ static void test_vulnerabilities__versions_give_way_to_the_packages_of_severe_on
     json_decref(details);
 }
 
-static void test_vulnerabilities__fixes_take_only_the_room_that_is_left(void **state)
+static void test_vulnerabilities__fixes_take_only_the_room_that_is_left(void **)
 {
     static const struct {
         int n_findings;
         size_t room;
     } rows[] = {{1000, 8 * 1024 + 64}, {2000, 2 * 1024}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         json_t *list = json_array(), *details;
 
@@ -707,11 +682,10 @@ static void test_vulnerabilities__fixes_take_only_the_room_that_is_left(void **s
 }
 
 /* A gate can tell an empty list from one that it cannot see. */
-static void test_vulnerabilities__only_long_lists_become_numbers(void **state)
+static void test_vulnerabilities__only_long_lists_become_numbers(void **)
 {
     json_t *list = json_array(), *details;
 
-    (void)state;
     add_findings(list, 4000, "high", "");
     details = fitted(list);
     assert_quoted_members("lists", json_object_get(details, "vulnerabilities"),
@@ -746,9 +720,8 @@ static double time_of_groups(int n)
 }
 
 /* Each is read once: by their product, ten times as many would take a hundred times as long. */
-static void test_vulnerabilities__take_time_by_the_size_of_the_report(void **state)
+static void test_vulnerabilities__take_time_by_the_size_of_the_report(void **)
 {
-    (void)state;
     assert_true(time_of_groups(30000) < 0.3 + 30 * time_of_groups(3000));
 }
 

@@ -250,11 +250,10 @@ static void test_document__refuses_what_guards_nothing(void **state)
 }
 
 /* Old logs must replay as before, when a type could not be a pattern. */
-static void test_shape__compares_types_literally_at_old_levels(void **state)
+static void test_shape__compares_types_literally_at_old_levels(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     shop_open_at(&fixture, IMAGE_PARTS_LEVEL - 1);
     push(&fixture, "one", IMAGE_TYPE, NULL, 0);
     assert_string_equal(

@@ -166,13 +166,12 @@ static void check_other_subject(struct signed_case *one)
     one->fixture.subject = subject;
 }
 
-static void test_signed__by_real_tools_is_believed_and_nothing_else(void **state)
+static void test_signed__by_real_tools_is_believed_and_nothing_else(void **)
 {
     DIR *entries = opendir(directory);
     const struct dirent *entry;
     size_t n = 0;
 
-    (void)state;
     assert_non_null(entries);
     while ((entry = readdir(entries)) != NULL) {
         struct signed_case one;

@@ -119,7 +119,7 @@ static void expect_rows(const struct row *rows, size_t n)
 #define SIGNED(min) "'type':'signature','min':" #min
 #define TOO_FEW     "SIGNATURE_MISSING"
 
-static void test_signers__are_names_and_a_signature_counts_once(void **state)
+static void test_signers__are_names_and_a_signature_counts_once(void **)
 {
     static const struct row rows[] = {
         {SIGNED(2), "", {{"main", "a"}, {"audit", "b"}}},
@@ -137,7 +137,6 @@ static void test_signers__are_names_and_a_signature_counts_once(void **state)
         {SIGNED(3), TOO_FEW, {{"main", "abc"}, {"audit", "a"}, {"tag", "a"}}},
     };
 
-    (void)state;
     expect_rows(rows, COUNT(rows));
 }
 
@@ -147,7 +146,7 @@ static void test_signers__are_names_and_a_signature_counts_once(void **state)
 #define TESTED         "'type':'test-result'"
 #define FAILS          "TESTS_FAILED"
 
-static void test_result__is_replaced_under_each_of_its_names(void **state)
+static void test_result__is_replaced_under_each_of_its_names(void **)
 {
     static const struct row rows[] = {
         {TESTED, "", {{"tag", "a", FAILED(1)}, {"main", "a", PASSED(2)}}},
@@ -168,17 +167,15 @@ static void test_result__is_replaced_under_each_of_its_names(void **state)
          {{"tag", "a", FAILED(1), true}, {"main", "ab", FAILED(2), true}, {"tag", "b", PASSED(3)}}},
     };
 
-    (void)state;
     expect_rows(rows, COUNT(rows));
 }
 
 /* After a change of the trust, the certificate of the failure matches only its other identity. */
-static void test_failure__outlasts_the_match_of_its_name(void **state)
+static void test_failure__outlasts_the_match_of_its_name(void **)
 {
     static const char *const orders[] = {"ab", "ba"};
     static const char gate[] = TESTED ",'signers':['a','c']";
 
-    (void)state;
     for (size_t i = 0; i < COUNT(orders); i++) {
         struct catalog_fixture fixture;
         const struct digest image = open_shop(&fixture, SHOP_LEVEL_OWN, gate);
@@ -194,7 +191,7 @@ static void test_failure__outlasts_the_match_of_its_name(void **state)
     }
 }
 
-static void test_sbom__too_long_to_store_twice_counts_under_both_names(void **state)
+static void test_sbom__too_long_to_store_twice_counts_under_both_names(void **)
 {
     const size_t padding = FINDING_SIZE_MAX / 2;
     char *details = memory_alloc(padding + 64);
@@ -206,7 +203,6 @@ static void test_sbom__too_long_to_store_twice_counts_under_both_names(void **st
     struct findings findings;
     struct catalog_txn txn;
 
-    (void)state;
     snprintf(details, padding + 64, "{'packages':['%0*d']}", (int)padding, 0);
     record(&fixture, &image, &evidence, &(struct piece){"main", "ab", details},
            "https://spdx.dev/Document");
@@ -222,7 +218,7 @@ static void test_sbom__too_long_to_store_twice_counts_under_both_names(void **st
 }
 
 /* One manifest may hold many statements, each with several signatures. */
-static void test_details__are_shared_only_within_one_signature(void **state)
+static void test_details__are_shared_only_within_one_signature(void **)
 {
     static const struct {
         const char *statement, *key, *details, *loaded;
@@ -245,7 +241,6 @@ static void test_details__are_shared_only_within_one_signature(void **state)
     struct findings findings;
     struct catalog_txn txn;
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         facts[i] = fact_of(&fixture, &image, &evidence, PREDICATE_TEST_RESULT);
         facts[i].statement = rows[i].statement != NULL ? digest_of_text(rows[i].statement)
@@ -267,7 +262,7 @@ static void test_details__are_shared_only_within_one_signature(void **state)
 }
 
 /* A signature that was not read may be a newer failure. */
-static void test_signatures__that_were_not_all_read_never_pass(void **state)
+static void test_signatures__that_were_not_all_read_never_pass(void **)
 {
     struct catalog_fixture fixture;
     const struct digest image = open_shop(&fixture, SHOP_LEVEL_OWN, SIGNED(1));
@@ -275,7 +270,6 @@ static void test_signatures__that_were_not_all_read_never_pass(void **state)
         query_attach(&fixture, 1, &image, (struct found){.predicate_type = "", .details = "{}"});
     struct evidence_refused refused = {other, {"TOO_MANY_SIGNATURES", {"there are too many"}}};
 
-    (void)state;
     (void)add_piece(&fixture, &image, &(struct piece){"main", "a"}, 0);
     query_expect_code("before", query_web(&fixture), "");
     record_found(&fixture, &image, &other,
@@ -285,13 +279,12 @@ static void test_signatures__that_were_not_all_read_never_pass(void **state)
 }
 
 /* A node of 0.10 could not read the pipeline. */
-static void test_ci_run__needs_level_11(void **state)
+static void test_ci_run__needs_level_11(void **)
 {
     char *trust = quoted_text("'roots':{'ca':{'pem':'x'}},'identities':{"
                               "'a':{'root':'ca','subject':'s'},'b':{'root':'ca','owner':'acme'}}");
     struct catalog_fixture fixture;
 
-    (void)state;
     shop_open_at(&fixture, LEVEL_10);
     assert_int_equal(evidence_guard(&fixture, trust, "{\"id\":\"g\",\"type\":\"signature\"}"),
                      ERROR_INVALID);

@@ -403,7 +403,7 @@ static void check_row(struct scene *scene, const struct row *row)
     evidence_teardown(&scene->fixture);
 }
 
-static void test_sigstore__everything_that_the_instance_has_must_verify(void **state)
+static void test_sigstore__everything_that_the_instance_has_must_verify(void **)
 {
     const struct x509_spec tsa = {.name = "tsa", .extended = "critical,timeStamping"};
     struct scene scene = {
@@ -413,7 +413,6 @@ static void test_sigstore__everything_that_the_instance_has_must_verify(void **s
         .ct_log = EVP_EC_gen("P-256"),
         .stranger = EVP_EC_gen("P-256")};
 
-    (void)state;
     scene.tsa = x509_make(&tsa, &scene.ca);
     scene.other_tsa = x509_make(&tsa, &scene.other_ca);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {

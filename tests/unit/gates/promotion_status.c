@@ -149,7 +149,7 @@ static void read_kept_checks(struct catalog_fixture *fixture, struct buffer *out
 }
 
 /* api is an image and web is a chart. Both have passed the checks unit and e2e. */
-static void test_commit__keeps_the_reports_that_its_gates_counted(void **state)
+static void test_commit__keeps_the_reports_that_its_gates_counted(void **)
 {
     static const struct {
         const char *gates, *kept;
@@ -162,7 +162,6 @@ static void test_commit__keeps_the_reports_that_its_gates_counted(void **state)
         {GATE("status", ",\"appliesTo\":[\"chart\"],\"contexts\":[" E2E "]"), "web:e2e "},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) {
         struct manifest_put chart = fixture_put_of(WEB, "web");
         struct buffer kept = fixture_command();

@@ -75,9 +75,8 @@ static void expect_soak_from_arrival(const char *late_stage, const char *late_se
     fixture_release(fixture);
 }
 
-static void test_soak__counts_from_the_last_arrival_in_any_source(void **state)
+static void test_soak__counts_from_the_last_arrival_in_any_source(void **)
 {
-    (void)state;
     expect_soak_from_arrival("test", "api");
     expect_soak_from_arrival("test", "web");
     expect_soak_from_arrival("qa", "api");
@@ -109,9 +108,8 @@ static void expect_withdrawal_to_restart_soak(const char *stage)
     fixture_release(fixture);
 }
 
-static void test_soak__restarts_after_a_withdrawal_in_any_source(void **state)
+static void test_soak__restarts_after_a_withdrawal_in_any_source(void **)
 {
-    (void)state;
     expect_withdrawal_to_restart_soak("test");
     expect_withdrawal_to_restart_soak("qa");
 }
@@ -211,7 +209,7 @@ static void expect_window_at(struct catalog_fixture *fixture, const struct windo
     }
 }
 
-static void test_window__follows_both_periods_of_a_list_through_a_week(void **state)
+static void test_window__follows_both_periods_of_a_list_through_a_week(void **)
 {
     static const struct window_row rows[] = {
         {"allow", MORNING, NIGHT, {{AT(2, 8), AT(2, 10)}, {AT(3, 22), AT(4, 3)}}, true},
@@ -228,7 +226,6 @@ static void test_window__follows_both_periods_of_a_list_through_a_week(void **st
          {{AT(2, 1), AT(2, 5)}, {AT(5, 6), AT(5, 7)}}},
     };
 
-    (void)state;
     for (size_t i = 0; i < 2 * COUNT(rows); i++) {
         const struct window_row *row = &rows[i / 2];
         struct catalog_fixture catalog, *fixture = &catalog;

@@ -101,7 +101,7 @@ static char *sbom_with(const char *component, bool is_first, size_t n_files, con
     ",'x':[0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0," \
     "0,0]"
 
-static void test_sbom__files_take_no_room_and_hide_nothing(void **state)
+static void test_sbom__files_take_no_room_and_hide_nothing(void **)
 {
     static const struct {
         const char *gate, *component, *code;
@@ -137,7 +137,6 @@ static void test_sbom__files_take_no_room_and_hide_nothing(void **state)
          LEVEL_10},
     };
 
-    (void)state;
     for (size_t i = 0; i < 2 * sizeof rows / sizeof rows[0]; i++) {
         size_t k = i / 2;
         char *sbom = sbom_with(rows[k].component, i % 2 == 0, rows[k].n_files, rows[k].file);
@@ -150,12 +149,11 @@ static void test_sbom__files_take_no_room_and_hide_nothing(void **state)
     }
 }
 
-static void test_sbom__that_is_too_large_is_not_replaced_by_another(void **state)
+static void test_sbom__that_is_too_large_is_not_replaced_by_another(void **)
 {
     char *large = sbom_with("{'name':'b'}", true, 10000, ",'version':'1'");
     const char *small = "{'bomFormat':'CycloneDX','components':[{'name':'a'}]}";
 
-    (void)state;
     for (size_t i = 0; i < 2; i++) {
         const struct said said[] = {
             {CYCLONEDX, i == 0 ? large : small}, {CYCLONEDX, i == 0 ? small : large}, {NULL}};
@@ -169,7 +167,7 @@ static void test_sbom__that_is_too_large_is_not_replaced_by_another(void **state
 
 #define PROVENANCE "'runDetails':{'builder':{'id':'b'}}"
 
-static void test_conditions__read_whole_predicates_only(void **state)
+static void test_conditions__read_whole_predicates_only(void **)
 {
     static const struct {
         const char *type, *members;
@@ -193,7 +191,6 @@ static void test_conditions__read_whole_predicates_only(void **state)
     static char predicate[60000];
     char gate[300];
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         snprintf(predicate, sizeof predicate, "{%s,'x':'%*s'}", rows[i].members, rows[i].padding,
                  "");
@@ -208,7 +205,7 @@ static void test_conditions__read_whole_predicates_only(void **state)
     }
 }
 
-static void test_conditions__never_take_the_room_of_summaries(void **state)
+static void test_conditions__never_take_the_room_of_summaries(void **)
 {
     static const char *const gates[] = {
         "'type':'provenance','builderIds':['b1']",
@@ -217,7 +214,6 @@ static void test_conditions__never_take_the_room_of_summaries(void **state)
     static char predicates[11][48000];
     struct said said[12] = {{NULL}};
 
-    (void)state;
     for (size_t i = 0; i < 11; i++) {
         snprintf(predicates[i], sizeof predicates[i],
                  "{'runDetails':{'builder':{'id':'b%zu'}},'x':'%*s'}", i, i == 0 ? 0 : 47000, "");
@@ -251,7 +247,7 @@ static void test_conditions__never_take_the_room_of_summaries(void **state)
     "','subcomponents':[{'@id':'pkg:golang/" part "'}]}]}"
 #define FIXED(module) SAYS("fixed", "golang/" module, "x/net")
 
-static void test_vex__a_subcomponent_is_exempt_only_in_its_module(void **state)
+static void test_vex__a_subcomponent_is_exempt_only_in_its_module(void **)
 {
     static const struct {
         const char *name, *report, *statements;
@@ -281,7 +277,6 @@ static void test_vex__a_subcomponent_is_exempt_only_in_its_module(void **state)
     };
     char vex[1000];
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct said said[] = {{VULNS, rows[i].report}, {OPENVEX, vex}, {NULL}};
 
@@ -294,13 +289,12 @@ static void test_vex__a_subcomponent_is_exempt_only_in_its_module(void **state)
     }
 }
 
-static void test_vex__csaf_is_named(void **state)
+static void test_vex__csaf_is_named(void **)
 {
     static const struct said documents[] = {
         {"https://docs.oasis-open.org/csaf/csaf/v2.0", "{}"},
         {"https://example.com/vex", "{'document':{'csaf_version':'2.0'}}"}};
 
-    (void)state;
     for (size_t i = 0; i < 2; i++) {
         const struct said said[] = {{VULNS, GRYPE("a")}, documents[i], {NULL}};
 
@@ -311,11 +305,10 @@ static void test_vex__csaf_is_named(void **state)
 
 /* --- other cases ------------------------------------------------------------------------------ */
 
-static void test_refusal__of_the_wanted_type_is_named(void **state)
+static void test_refusal__of_the_wanted_type_is_named(void **)
 {
     static const struct said wanted = {SLSA, "{}"}, other = {PREDICATE_TEST_RESULT, "{}"};
 
-    (void)state;
     for (size_t i = 0; i < 2; i++) {
         const struct said said[] = {i == 0 ? wanted : other, i == 0 ? other : wanted, {NULL}};
 
@@ -323,13 +316,12 @@ static void test_refusal__of_the_wanted_type_is_named(void **state)
     }
 }
 
-static void test_refusal__keeps_only_a_short_and_plain_type(void **state)
+static void test_refusal__keeps_only_a_short_and_plain_type(void **)
 {
     static const char *const others[] = {"", "a\\/b", "a\n", "a\xff"};
     char type[EVIDENCE_CLAIM_MAX + 1];
     struct evidence_claim claim;
 
-    (void)state;
     memset(type, 'a', sizeof type);
     for (size_t size = EVIDENCE_CLAIM_MAX; size <= sizeof type; size++) {
         payload_set_claim(bytes_of(type, size), &claim);
@@ -341,7 +333,7 @@ static void test_refusal__keeps_only_a_short_and_plain_type(void **state)
     }
 }
 
-static void test_sbom__that_is_unsigned_needs_no_key(void **state)
+static void test_sbom__that_is_unsigned_needs_no_key(void **)
 {
     static const struct {
         unsigned level;
@@ -352,7 +344,6 @@ static void test_sbom__that_is_unsigned_needs_no_key(void **state)
                 {LEVEL_11, "\"type\":\"sbom\"", ERROR_INVALID}};
     struct catalog_fixture catalog;
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         shop_open_at(&catalog, rows[i].level);
         assert_int_equal(shop_gate(&catalog, rows[i].gate), rows[i].error);

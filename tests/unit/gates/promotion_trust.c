@@ -12,7 +12,7 @@
     "{'roots': {'r': {'pem': 'x'}}, 'identities': {'a': {'root': 'r', " more "}}}"
 #define ID_32 "abcdefghijklmnopqrstuvwxyz012345"
 
-static void test_trust__every_entry_and_member_has_its_shape(void **state)
+static void test_trust__every_entry_and_member_has_its_shape(void **)
 {
     static const struct {
         const char *document;
@@ -36,7 +36,6 @@ static void test_trust__every_entry_and_member_has_its_shape(void **state)
         {IDENTITY("'x509Subject': {'C': 'DE', 'CN': 7}"), ERROR_INVALID},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         json_t *document = quoted_json(rows[i].document);
         struct reason why = {""};
@@ -48,12 +47,11 @@ static void test_trust__every_entry_and_member_has_its_shape(void **state)
     }
 }
 
-static void test_trust__a_log_has_one_key(void **state)
+static void test_trust__a_log_has_one_key(void **)
 {
     static const char pem[] = "-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----\n";
     json_t *document = json_pack("{s:{s:{s:s}}}", "keys", "ci", "pem", pem);
 
-    (void)state;
     json_object_set_new(document, "logs", json_pack("{s:{s:s}}", "rekor", "pem", pem));
     assert_int_equal(trust_check_pems(document, NULL), OK);
     json_object_set_new(document, "logs", json_pack("{s:{s:s+}}", "rekor", "pem", pem, pem));
@@ -76,7 +74,7 @@ static enum error open_key(EVP_PKEY *key)
 #define ONES  "ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff"
 
 /* Anybody can make a signature that such a key verifies. The prime of the field is p. */
-static void test_key__ed25519_points_of_small_order_are_refused(void **state)
+static void test_key__ed25519_points_of_small_order_are_refused(void **)
 {
     static const struct {
         const char *name, *hex;
@@ -96,7 +94,6 @@ static void test_key__ed25519_points_of_small_order_are_refused(void **state)
     };
     uint8_t point[32];
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         assert_true(hex_parse(bytes_of_string(rows[i].hex), point, sizeof point));
         if (open_key(EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, NULL, point, sizeof point)) !=
@@ -130,9 +127,8 @@ static EVP_PKEY *rsa_key(int bits, int exponent_bits)
     return key;
 }
 
-static void test_key__rsa_has_2048_to_8192_bits_and_a_bounded_size(void **state)
+static void test_key__rsa_has_2048_to_8192_bits_and_a_bounded_size(void **)
 {
-    (void)state;
     assert_int_equal(open_key(rsa_key(2047, 17)), ERROR_INVALID);
     assert_int_equal(open_key(rsa_key(2048, 17)), OK);
     assert_int_equal(open_key(rsa_key(8192, 17)), OK);

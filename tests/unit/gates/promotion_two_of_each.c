@@ -134,9 +134,8 @@ static void take_right_away(struct catalog_fixture *fixture, const struct trial_
     shop_user(fixture, "alice", is_web ? "prod/shop/api" : "prod/shop/web", ACTION_APPROVE);
 }
 
-static void give_right_back(struct catalog_fixture *fixture, const struct trial_image *image)
+static void give_right_back(struct catalog_fixture *fixture, const struct trial_image *)
 {
-    (void)image;
     shop_user(fixture, "alice", "prod/**", ACTION_APPROVE);
 }
 
@@ -190,9 +189,8 @@ static void freeze_source(struct catalog_fixture *fixture, const struct trial_im
     put_hold(fixture, HOLD_FREEZE, image->source, &(struct digest){});
 }
 
-static void freeze_elsewhere(struct catalog_fixture *fixture, const struct trial_image *image)
+static void freeze_elsewhere(struct catalog_fixture *fixture, const struct trial_image *)
 {
-    (void)image;
     put_hold(fixture, HOLD_FREEZE, "prod/shop/other", &(struct digest){});
 }
 
@@ -729,22 +727,20 @@ static size_t count_wrong_endings(const struct row *row, const char *const *list
     return n;
 }
 
-static void test_release__enters_prod_if_everything_is_good(void **state)
+static void test_release__enters_prod_if_everything_is_good(void **)
 {
     size_t n_wrong = 0;
 
-    (void)state;
     for (const struct row *row = rows; row < rows + ROWS_N; row++) {
         n_wrong += count_wrong_endings(row, layouts[row->judges].committed, "");
     }
     assert_int_equal(n_wrong, 0);
 }
 
-static void test_release__stays_out_if_the_first_or_the_last_is_bad(void **state)
+static void test_release__stays_out_if_the_first_or_the_last_is_bad(void **)
 {
     size_t n_wrong = 0;
 
-    (void)state;
     for (const struct row *row = rows; row < rows + ROWS_N; row++) {
         assert_string_not_equal(row->code, "");
         n_wrong += count_wrong_endings(row, layouts[row->judges].refused, row->code);
@@ -774,13 +770,12 @@ static bool has_row(const char *type, const char *list)
     return is_found;
 }
 
-static void test_table__has_every_type_of_gate(void **state)
+static void test_table__has_every_type_of_gate(void **)
 {
     const char *const *members;
     const char *type;
     size_t n_missing = 0;
 
-    (void)state;
     for (size_t i = 0; (type = gate_type_at(i, &members)) != NULL; i++) {
         n_missing += !has_row(type, NULL);
     }
@@ -821,13 +816,12 @@ static size_t count_missing_members(const char *type, const char *const *members
     return n;
 }
 
-static void test_table__has_every_list_in_the_settings_of_gates(void **state)
+static void test_table__has_every_list_in_the_settings_of_gates(void **)
 {
     size_t n_missing = count_missing_members(NULL, gate_common_members);
     const char *const *members;
     const char *type;
 
-    (void)state;
     for (size_t i = 0; (type = gate_type_at(i, &members)) != NULL; i++) {
         n_missing += count_missing_members(type, members);
     }

@@ -71,9 +71,8 @@ static void expect_packages(const char *products, const char *packages)
     expect(text, packages);
 }
 
-static void test_vex__the_image_is_known_by_digest_and_name(void **state)
+static void test_vex__the_image_is_known_by_digest_and_name(void **)
 {
-    (void)state;
     expect("\"vulnerability\":{\"name\":\"CVE-1\",\"aliases\":[\"GHSA-1\",\"CVE-1\"]},\"status\":"
            "\"affected\",\"timestamp\":\"2026-02-01T00:00:00Z\"",
            "[{\"ids\":[\"CVE-1\",\"GHSA-1\"],\"status\":\"affected\",\"time\":"
@@ -92,9 +91,8 @@ static void test_vex__the_image_is_known_by_digest_and_name(void **state)
 }
 
 /* Trivy names an image of an index so, by the digest of the index; Docker Scout by the platform. */
-static void test_vex__an_image_is_named_with_its_architecture(void **state)
+static void test_vex__an_image_is_named_with_its_architecture(void **)
 {
-    (void)state;
     expect("\"vulnerability\":{\"name\":\"CVE-1\"},\"status\":\"fixed\",\"products\":["
            "{\"@id\":\"pkg:oci/web@sha256:" HEX "?arch=amd64\",\"subcomponents\":[{\"@id\":"
            "\"pkg:npm/a\"}]},{\"@id\":\"pkg:docker/web?digest=sha256:" HEX
@@ -104,7 +102,7 @@ static void test_vex__an_image_is_named_with_its_architecture(void **state)
            "\"status\":\"fixed\",\"time\":\"2026-01-09T00:02:03.647Z\"}]");
 }
 
-static void test_vex__other_images_are_others(void **state)
+static void test_vex__other_images_are_others(void **)
 {
     static const char *const others[] = {
         ("pkg:oci/web@sha256%3A" OTHERS),
@@ -116,7 +114,6 @@ static void test_vex__other_images_are_others(void **state)
         "https://x/web"};
     char text[400];
 
-    (void)state;
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
         snprintf(
             text, sizeof text,
@@ -128,9 +125,8 @@ static void test_vex__other_images_are_others(void **state)
     }
 }
 
-static void test_vex__packages_have_versions_and_architectures(void **state)
+static void test_vex__packages_have_versions_and_architectures(void **)
 {
-    (void)state;
     expect_packages("\"products\":[{\"@id\":\"pkg:oci/web\",\"subcomponents\":[{\"@id\":"
                     "\"pkg:deb/debian/zlib1g@1%3A1.2.13?arch=amd64\"},{\"@id\":"
                     "\"pkg:golang/github.com/docker/docker@v28.0.0\"}]}]",
@@ -145,9 +141,8 @@ static void test_vex__packages_have_versions_and_architectures(void **state)
     expect_packages("\"products\":[{\"@id\":\"pkg:oci/web?arch=%FF\"}]", "[{\"arch\":\"%FF\",");
 }
 
-static void test_vex__invalid_documents_say_why(void **state)
+static void test_vex__invalid_documents_say_why(void **)
 {
-    (void)state;
     expect("\"vulnerability\":{\"name\":\"CVE-1\"},\"status\":\"not_affected\"",
            "CVE-1 says not_affected without a justification");
     expect("\"vulnerability\":{\"name\":\"CVE-1\"},\"status\":\"not_affected\",\"justification\":"
@@ -164,13 +159,12 @@ static void test_vex__invalid_documents_say_why(void **state)
 }
 
 /* Part of it could say that the image is affected. */
-static void test_vex__a_long_document_is_not_kept_in_part(void **state)
+static void test_vex__a_long_document_is_not_kept_in_part(void **)
 {
     json_t *statements = json_array(), *details = json_object(), *vex;
     json_t *document =
         json_pack("{s:s, s:o}", "timestamp", "2026-01-08T18:02:03Z", "statements", statements);
 
-    (void)state;
     for (int i = 0; i < 2000; i++) {
         json_array_append_new(statements, json_pack("{s:{s:s}, s:s}", "vulnerability", "name",
                                                     "CVE-2026-12345", "status", "fixed"));
@@ -200,7 +194,7 @@ static json_t *read_document(const char *statements)
 #define PARTS(list) "{'@id': 'pkg:oci/web', 'subcomponents': [" list "]}"
 #define WHOLE       "{'packages': null}"
 
-static void test_vex__a_statement_covers_all_of_its_products_and_no_more(void **state)
+static void test_vex__a_statement_covers_all_of_its_products_and_no_more(void **)
 {
     static const struct {
         const char *name, *status, *products, *kept;
@@ -220,7 +214,6 @@ static void test_vex__a_statement_covers_all_of_its_products_and_no_more(void **
     };
     char text[400];
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         json_t *details, *kept;
 
@@ -238,7 +231,7 @@ static void test_vex__a_statement_covers_all_of_its_products_and_no_more(void **
 #define VALID   "{'vulnerability': 'CVE-1', 'status': 'fixed'}"
 #define INVALID "{'vulnerability': 'CVE-2', 'status': 'not_affected'}"
 
-static void test_vex__one_invalid_statement_voids_the_document(void **state)
+static void test_vex__one_invalid_statement_voids_the_document(void **)
 {
     static const struct {
         const char *statements;
@@ -248,7 +241,6 @@ static void test_vex__one_invalid_statement_voids_the_document(void **state)
                 {"[" VALID "," INVALID "]", 0},
                 {VALID, 0}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         json_t *details = read_document(rows[i].statements), *vex = json_object_get(details, "vex");
 

@@ -119,7 +119,7 @@ static void test_webhook__a_gate_that_does_not_apply_is_not_called(void **state)
     assert_calls(*state, "b");
 }
 
-static void test_webhook__an_answer_counts_until_its_time_is_over(void **state)
+static void test_webhook__an_answer_counts_until_its_time_is_over(void **)
 {
     static const struct {
         const char *name;
@@ -139,7 +139,6 @@ static void test_webhook__an_answer_counts_until_its_time_is_over(void **state)
         {"the end of that pause", WEBHOOK_FAILED, 1, "a", OK, ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct catalog_fixture fixture;
         struct shop_result commit;
@@ -236,7 +235,7 @@ static void test_webhook__an_answer_needs_a_known_state_and_a_plan(void **state)
     assert_calls(fixture, "a");
 }
 
-static void test_webhook__a_text_is_cut_to_what_the_level_takes(void **state)
+static void test_webhook__a_text_is_cut_to_what_the_level_takes(void **)
 {
     static const struct {
         unsigned level;
@@ -244,7 +243,6 @@ static void test_webhook__a_text_is_cut_to_what_the_level_takes(void **state)
     } rows[] = {{LEVEL_6, WEBHOOK_TEXT_BEFORE}, {LEVEL_7, WEBHOOK_TEXT_MAX}};
     char text[WEBHOOK_TEXT_MAX + 1], memory[WEBHOOK_TEXT_MAX + 1];
 
-    (void)state;
     memset(text, 'x', sizeof text);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct bytes full = bytes_of(text, rows[i].max), over = bytes_of(text, full.size + 1);

@@ -67,12 +67,11 @@ static void collect(void)
     MUST(command_collect, ADMIN, UINT64_MAX, COLLECT_MAX);
 }
 
-static void test_tag__stands_for_a_digest_only_if_it_has_all_of_it(void **state)
+static void test_tag__stands_for_a_digest_only_if_it_has_all_of_it(void **)
 {
     struct digest subject;
     struct bytes tag;
 
-    (void)state;
     image = digest_of_text("image");
     tag = text_of(attachment_tag(".att"));
     assert_true(attachment_subject(tag, &subject));
@@ -82,7 +81,7 @@ static void test_tag__stands_for_a_digest_only_if_it_has_all_of_it(void **state)
     assert_false(attachment_subject(text_of(attachment_tag("0.att")), &subject));
 }
 
-static void test_push__keeps_what_a_gate_could_read_as_evidence(void **state)
+static void test_push__keeps_what_a_gate_could_read_as_evidence(void **)
 {
     static const struct {
         struct content_shape shape;
@@ -109,7 +108,6 @@ static void test_push__keeps_what_a_gate_could_read_as_evidence(void **state)
          true},
     };
 
-    (void)state;
     for (unsigned level = LEVEL_8; level <= LEVEL_9; level++) {
         begin(level);
         create_pipeline();
@@ -125,7 +123,7 @@ static void test_push__keeps_what_a_gate_could_read_as_evidence(void **state)
     }
 }
 
-static void test_push__keeps_evidence_up_to_the_size_that_gates_read(void **state)
+static void test_push__keeps_evidence_up_to_the_size_that_gates_read(void **)
 {
     static const struct {
         const char *name;
@@ -140,7 +138,6 @@ static void test_push__keeps_evidence_up_to_the_size_that_gates_read(void **stat
     };
     struct reference layers[KEPT_EVIDENCE_LAYERS_MAX + 1];
 
-    (void)state;
     begin(LEVEL_9);
     create_pipeline();
     for (size_t i = 0; i < COUNT(rows); i++) {
@@ -162,14 +159,13 @@ static void test_push__keeps_evidence_up_to_the_size_that_gates_read(void **stat
 }
 
 /* It was pushed before its repository joined the pipeline, so only the deletion can keep it. */
-static void test_deleted_evidence__stays_with_all_layers_as_long_as_its_subject(void **state)
+static void test_deleted_evidence__stays_with_all_layers_as_long_as_its_subject(void **)
 {
     static const struct {
         const char *name;
         bool has_tag, deletes_tag;
     } rows[] = {{"a referrer"}, {"by a tag", true}, {"the tag goes first", true, true}};
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         const struct content_shape shape = {"evidence",
                                             {CONFIG, LAYER("first"), LAYER("last")},
@@ -196,7 +192,7 @@ static void test_deleted_evidence__stays_with_all_layers_as_long_as_its_subject(
     }
 }
 
-static void test_replaced_evidence__goes_only_if_its_successor_repeats_all_layers(void **state)
+static void test_replaced_evidence__goes_only_if_its_successor_repeats_all_layers(void **)
 {
     static const struct {
         struct content_shape successor;
@@ -211,7 +207,6 @@ static void test_replaced_evidence__goes_only_if_its_successor_repeats_all_layer
     static const struct content_shape earlier = {"earlier",
                                                  {CONFIG, LAYER("first"), LAYER("last")}};
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         begin(LEVEL_9);
         create_pipeline();
@@ -235,12 +230,11 @@ static bool evidence_counts_in(const struct digest *evidence, const char *reposi
     return READ(evidence_has_scope(&txn, &image, evidence, counts_in, repository));
 }
 
-static void test_evidence__counts_in_its_repository_and_in_the_pipeline_of_that(void **state)
+static void test_evidence__counts_in_its_repository_and_in_the_pipeline_of_that(void **)
 {
     static const struct content_shape shape = {"evidence", {CONFIG}, .subject = "image"};
     struct digest evidence;
 
-    (void)state;
     begin(LEVEL_9);
     evidence = content_push(&fixture, APP, &shape, NULL);
     (void)content_push(&fixture, "a/first", &shape, NULL);

@@ -140,9 +140,8 @@ static bool outlasts_collection(const char *content)
     return is_there;
 }
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_7);
     patterns = fixture_command();
@@ -163,9 +162,8 @@ static int set_up(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-    (void)state;
     buffer_release(&patterns);
     fixture_end(&fixture);
     return 0;
@@ -173,11 +171,10 @@ static int tear_down(void **state)
 
 /* --- scanners --------------------------------------------------------------------------------- */
 
-static void test_scanner__needs_all_settings_or_none(void **state)
+static void test_scanner__needs_all_settings_or_none(void **)
 {
     struct scanner_record wrong[7];
 
-    (void)state;
     for (size_t i = 0; i < 7; i++) {
         wrong[i] = trivy;
     }
@@ -195,11 +192,10 @@ static void test_scanner__needs_all_settings_or_none(void **state)
                      OK);
 }
 
-static void test_scanner__only_few_have_a_tool(void **state)
+static void test_scanner__only_few_have_a_tool(void **)
 {
     char name[16];
 
-    (void)state;
     for (unsigned i = 2; i <= SCANNERS_WITH_TOOL_MAX; i++) {
         snprintf(name, sizeof name, "scanner-%u", i);
         grype.name = text_of(name);
@@ -210,11 +206,10 @@ static void test_scanner__only_few_have_a_tool(void **state)
     assert_int_equal(APPLY(command_scanner_set, grype.name, true), OK);
 }
 
-static void test_scanner__keeps_its_results_until_its_tool_changes(void **state)
+static void test_scanner__keeps_its_results_until_its_tool_changes(void **)
 {
     const struct scanner_record before = trivy;
 
-    (void)state;
     scan(&trivy, &web, "list");
     scan(&grype, &web, "another list");
     trivy.key = text_of("another key");
@@ -234,11 +229,10 @@ static void test_scanner__keeps_its_results_until_its_tool_changes(void **state)
     assert_false(outlasts_collection("another list"));
 }
 
-static void test_scanner__ends_with_many_results_in_several_commands(void **state)
+static void test_scanner__ends_with_many_results_in_several_commands(void **)
 {
     struct scanner_record changed = trivy;
 
-    (void)state;
     scan(&grype, &web, "list");
     for (unsigned i = 0; i <= SCAN_ENDS_MAX; i++) {
         struct digest image;
@@ -263,11 +257,10 @@ static void test_scanner__ends_with_many_results_in_several_commands(void **stat
 
 /* --- rows ------------------------------------------------------------------------------------- */
 
-static void test_row__is_replaced_but_never_by_older_news(void **state)
+static void test_row__is_replaced_but_never_by_older_news(void **)
 {
     uint64_t audited = count(TABLE_AUDIT), events = count(TABLE_EVENTS);
 
-    (void)state;
     assert_int_equal(give_up(&web, "hangs"), OK);
     assert_int_equal(same(&web, 20, ""), 0);
     assert_string_equal(row_of(&trivy, &web), "  0, hangs");
@@ -286,7 +279,7 @@ static void test_row__is_replaced_but_never_by_older_news(void **state)
     assert_int_equal(count(TABLE_EVENTS), events);
 }
 
-static void test_row__is_only_for_images_that_the_scanner_covers(void **state)
+static void test_row__is_only_for_images_that_the_scanner_covers(void **)
 {
     const struct digest others[] = {push("prod/web", "elsewhere"),
                                     push("dev/cache", "cached"),
@@ -295,7 +288,6 @@ static void test_row__is_only_for_images_that_the_scanner_covers(void **state)
                                     digest_of_text("unknown"),
                                     {}};
 
-    (void)state;
     assert_int_equal(APPLY(command_cache_put, text_of("dev/cache"), 1000), OK);
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
         assert_int_equal(record(&trivy, &others[i], 1, "clean", NULL), ERROR_MANIFEST_UNKNOWN);
@@ -306,12 +298,11 @@ static void test_row__is_only_for_images_that_the_scanner_covers(void **state)
     assert_int_equal(count(TABLE_SCANS), 0);
 }
 
-static void test_row__ends_with_the_last_manifest(void **state)
+static void test_row__ends_with_the_last_manifest(void **)
 {
     struct catalog_txn txn;
     struct digest holds;
 
-    (void)state;
     (void)push(OTHER, "web");
     assert_int_equal(fixture_blob(&fixture, "dev/blobs", "web"), OK); /* The same bytes. */
     scan(&trivy, &web, "list");
@@ -329,9 +320,8 @@ static void test_row__ends_with_the_last_manifest(void **state)
     assert_false(outlasts_collection("offered"));
 }
 
-static void test_row__ends_with_an_eviction(void **state)
+static void test_row__ends_with_an_eviction(void **)
 {
-    (void)state;
     scan(&trivy, &web, "list");
     assert_int_equal(APPLY(command_cache_put, text_of(WEB), 20), OK);
     (void)push(WEB, "the next");
@@ -341,11 +331,10 @@ static void test_row__ends_with_an_eviction(void **state)
 
 /* --- package lists ---------------------------------------------------------------------------- */
 
-static void test_list__must_be_handed_in_for_that_image(void **state)
+static void test_list__must_be_handed_in_for_that_image(void **)
 {
     struct digest other = push(OTHER, "other");
 
-    (void)state;
     assert_int_equal(offer(&trivy, &other, "of another image"), OK);
     assert_int_equal(offer(&grype, &web, "of another scanner"), OK);
     assert_string_equal(row_of(&grype, &web), "none");
@@ -356,11 +345,10 @@ static void test_list__must_be_handed_in_for_that_image(void **state)
     assert_string_equal(row_of(&trivy, &web), "none");
 }
 
-static void test_list__stays_while_a_row_names_it(void **state)
+static void test_list__stays_while_a_row_names_it(void **)
 {
     struct digest other = push(OTHER, "other");
 
-    (void)state;
     assert_int_equal(offer(&trivy, &web, "left behind"), OK);
     scan(&trivy, &web, "shared");
     scan(&trivy, &web, "shared");
@@ -390,9 +378,8 @@ static bool is_replaceable(const char *content)
     return blob.is_replaceable;
 }
 
-static void test_list__is_replaceable_unless_a_repository_has_it(void **state)
+static void test_list__is_replaceable_unless_a_repository_has_it(void **)
 {
-    (void)state;
     scan(&trivy, &web, "layer");
     assert_false(is_replaceable("layer"));
     scan(&trivy, &web, "list");
@@ -401,12 +388,11 @@ static void test_list__is_replaceable_unless_a_repository_has_it(void **state)
     assert_false(is_replaceable("list"));
 }
 
-static void test_list__counts_for_no_quota(void **state)
+static void test_list__counts_for_no_quota(void **)
 {
     struct usage before, after;
     struct catalog_txn txn;
 
-    (void)state;
     catalog_read(fixture.catalog, &txn);
     catalog_usage_of(&txn, text_of("**"), &before);
     catalog_read_end(&txn);
@@ -436,11 +422,10 @@ static enum error store(const struct digest *image, const char *findings, const 
     return APPLY(command_scan_stored, &trivy, image, &result, &blobs, BYTES_NONE);
 }
 
-static void test_blobs__are_shared_and_stay_while_a_row_names_them(void **state)
+static void test_blobs__are_shared_and_stay_while_a_row_names_them(void **)
 {
     struct digest other = push(OTHER, "other");
 
-    (void)state;
     assert_int_equal(store(&web, "findings", "names"), ERROR_INVALID);
     fixture_set_level(&fixture, LEVEL_8);
     assert_int_equal(store(&web, "findings", "names"), OK);
@@ -455,12 +440,11 @@ static void test_blobs__are_shared_and_stay_while_a_row_names_them(void **state)
     assert_false(outlasts_collection("names"));
 }
 
-static void test_blobs__a_migration_replaces_only_the_row_that_it_has_read(void **state)
+static void test_blobs__a_migration_replaces_only_the_row_that_it_has_read(void **)
 {
     struct digest seen = digest_of_text("old");
     struct scan_blobs blobs = blobs_of("findings", "names");
 
-    (void)state;
     assert_int_equal(record(&trivy, &web, 7, "old", NULL), OK);
     fixture_set_level(&fixture, LEVEL_8);
     assert_int_equal(APPLY(command_scan_migrate, &trivy, &web, &seen, text_of("summary"), &blobs),

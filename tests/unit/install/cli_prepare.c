@@ -172,9 +172,8 @@ static const struct {
     {{'s', 'a', "aa", ""}, PREPARE_STOP, "an incomplete restore"},
 };
 
-static void test_prepare_decide__follows_the_table(void **state)
+static void test_prepare_decide__follows_the_table(void **)
 {
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct prepare_decision decision;
 
@@ -236,12 +235,11 @@ static void check_with_any_peers(struct sketch sketch)
     }
 }
 
-static void test_prepare_decide__never_makes_a_second_cluster_or_takes_a_volume(void **state)
+static void test_prepare_decide__never_makes_a_second_cluster_or_takes_a_volume(void **)
 {
     static const char *const roles[] = {"", "0", "0f", "f"}, *const pins[] = {"", "a", "b"};
     static const char *const recoveries[] = {"", "n", "r", "o", "rk", "ok"};
 
-    (void)state;
     for (size_t i = 0; i < COUNT(roles) * COUNT(pins) * COUNT(recoveries); i++) {
         char options[8];
 

@@ -3,7 +3,7 @@
 #include "node/core/own_address.h"
 #include "tests/lib/test.h"
 
-static void test_own_address__takes_addresses_with_and_without_brackets(void **state)
+static void test_own_address__takes_addresses_with_and_without_brackets(void **)
 {
     static const char *const refused[] = {
         "",     "10.0.0.300", "10.0.0.1:5000", "0.0.0.0", "node-1:5000",
@@ -11,7 +11,6 @@ static void test_own_address__takes_addresses_with_and_without_brackets(void **s
     char host[HOST_MAX], address[ADDRESS_MAX];
     struct reason why;
 
-    (void)state;
     assert_int_equal(own_address_parse("10.0.0.1", host, &why), OK);
     assert_string_equal(host, "10.0.0.1");
     assert_int_equal(own_address_parse("2001:db8::1", host, &why), OK);
@@ -35,9 +34,8 @@ static void test_own_address__takes_addresses_with_and_without_brackets(void **s
     }
 }
 
-static void test_own_address__knows_who_reaches_it(void **state)
+static void test_own_address__knows_who_reaches_it(void **)
 {
-    (void)state;
     assert_true(address_is_loopback("127.0.0.1:5000"));
     assert_true(address_is_loopback("127.8.9.1:0"));
     assert_true(address_is_loopback("[::1]:5000"));
@@ -51,12 +49,11 @@ static void test_own_address__knows_who_reaches_it(void **state)
 }
 
 /* Packets to this machine leave from the address that they go to. */
-static void test_own_address__towards_a_peer(void **state)
+static void test_own_address__towards_a_peer(void **)
 {
     char host[HOST_MAX];
     struct reason why;
 
-    (void)state;
     assert_int_equal(own_address_towards("127.0.0.1:9", host, &why), OK);
     assert_string_equal(host, "127.0.0.1");
     assert_int_equal(own_address_towards("nowhere", host, &why), ERROR_INVALID);

@@ -38,7 +38,7 @@ static json_t *log_end(int saved)
     return line;
 }
 
-static void test_log__a_line_is_one_object_whatever_is_in_it(void **state)
+static void test_log__a_line_is_one_object_whatever_is_in_it(void **)
 {
     static const struct {
         const char *message, *logged;
@@ -50,7 +50,6 @@ static void test_log__a_line_is_one_object_whatever_is_in_it(void **state)
     };
     int saved = dup(STDERR_FILENO);
 
-    (void)state;
     log_setup(LOG_LEVEL_INFO, "node \"1\"");
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         json_t *line;
@@ -67,14 +66,13 @@ static void test_log__a_line_is_one_object_whatever_is_in_it(void **state)
     close(saved);
 }
 
-static void test_log__as_text_a_line_cannot_steer_a_terminal(void **state)
+static void test_log__as_text_a_line_cannot_steer_a_terminal(void **)
 {
     static const char expected[] = " warning: a?b?[2J \xc3\xa4 ?c\n";
     int saved = dup(STDERR_FILENO);
     char text[200] = "";
     size_t size;
 
-    (void)state;
     log_set_text(true);
     log_begin();
     LOG_WARN("a\nb\x1b[2J \xc3\xa4 \xc2\x9b"
@@ -91,13 +89,12 @@ static void test_log__as_text_a_line_cannot_steer_a_terminal(void **state)
 }
 
 /* Each byte of it takes six when escaped. */
-static void test_log__a_long_message_is_cut(void **state)
+static void test_log__a_long_message_is_cut(void **)
 {
     int saved = dup(STDERR_FILENO);
     char message[5000];
     json_t *line;
 
-    (void)state;
     memset(message, 1, sizeof message - 1);
     message[sizeof message - 1] = '\0';
     log_begin();
@@ -108,13 +105,12 @@ static void test_log__a_long_message_is_cut(void **state)
     close(saved);
 }
 
-static void test_log_origin__takes_what_can_stand_in_a_header(void **state)
+static void test_log_origin__takes_what_can_stand_in_a_header(void **)
 {
     static const char *const bad[] = {"", "a b", "a\r\nb", "a\"", "\xc3\xa4"};
     char longest[LOG_ORIGIN_MAX + 2];
     struct log_origin origin;
 
-    (void)state;
     memset(longest, 'a', sizeof longest);
     assert_true(log_origin_read(bytes_of(longest, LOG_ORIGIN_MAX), &origin));
     assert_int_equal(strlen(origin.id), LOG_ORIGIN_MAX);
@@ -126,7 +122,7 @@ static void test_log_origin__takes_what_can_stand_in_a_header(void **state)
     assert_string_equal(origin.id, "0af3-A.b_c");
 }
 
-static void test_log_origin__keeps_the_address_without_its_port(void **state)
+static void test_log_origin__keeps_the_address_without_its_port(void **)
 {
     static const char *const good[][2] = {
         {"192.0.2.7:5000", "192.0.2.7"},          {"192.0.2.7", "192.0.2.7"},
@@ -135,7 +131,6 @@ static void test_log_origin__keeps_the_address_without_its_port(void **state)
     static const char *const bad[] = {"", "(gone)", "[", "localhost:80", "1.2.3.4\n", ":80"};
     struct log_origin origin = log_origin_none;
 
-    (void)state;
     for (size_t i = 0; i < sizeof good / sizeof good[0]; i++) {
         assert_true(log_origin_read_address(bytes_of_string(good[i][0]), &origin));
         assert_string_equal(origin.address, good[i][1]);

@@ -13,14 +13,13 @@
 
 #define LINES 3000u /* These lines of 1 kB are more than a pipe and the queue hold. */
 
-static void test_writer__drops_and_counts_lines_for_a_full_pipe(void **state)
+static void test_writer__drops_and_counts_lines_for_a_full_pipe(void **)
 {
     int ends[2], original = dup(STDERR_FILENO);
     uint64_t n_read = 0, n_lost;
     char line[2048], gap[64];
     FILE *reader;
 
-    (void)state;
     assert_int_equal(pipe(ends), 0);
     reader = fdopen(ends[0], "r");
     dup2(ends[1], STDERR_FILENO);

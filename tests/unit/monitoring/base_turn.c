@@ -23,12 +23,11 @@ static void expect(struct turn_share turn, const char *cause, uint64_t ms)
     assert_int_equal(turn.ns, ms * MS);
 }
 
-static void test_turn__the_cause_is_the_largest_sum(void **state)
+static void test_turn__the_cause_is_the_largest_sum(void **)
 {
     static const char many[2 * TURN_SHARES] = "";
     struct turn_record record = {.count = 0};
 
-    (void)state;
     turn_record_begin(&record, 0);
     turn_record_switch(&record, route, 1 * MS);
     turn_record_switch(&record, job, 4 * MS);
@@ -50,11 +49,10 @@ static void test_turn__the_cause_is_the_largest_sum(void **state)
     }
 }
 
-static void test_turn__the_longest_expires_and_may_be_running(void **state)
+static void test_turn__the_longest_expires_and_may_be_running(void **)
 {
     struct turn_record record = {.count = 0};
 
-    (void)state;
     turn_record_begin(&record, 0);
     turn_record_switch(&record, route, 0);
     (void)turn_record_end(&record, 50 * MS);
@@ -73,9 +71,8 @@ static struct turn_record seen;
 static uv_timer_t timer;
 static uint64_t began_ns, looked_ns;
 
-static void keep(const char *loop, const struct turn_record *record, struct buffer *out)
+static void keep(const char *loop, const struct turn_record *record, struct buffer *)
 {
-    (void)out;
     assert_string_equal(loop, "test");
     seen = *record;
 }
@@ -101,13 +98,12 @@ static void on_alarm(int number)
     (void)number;
 }
 
-static void test_turn__an_io_callback_counts(void **state)
+static void test_turn__an_io_callback_counts(void **)
 {
     uv_loop_t loop;
     uv_poll_t poll;
     int ends[2];
 
-    (void)state;
     assert_int_equal(pipe(ends), 0);
     assert_int_equal(uv_loop_init(&loop), 0);
     assert_int_equal(uv_timer_init(&loop, &timer), 0);
@@ -121,12 +117,11 @@ static void test_turn__an_io_callback_counts(void **state)
 }
 
 /* A signal makes libuv poll again and forget the wait before it. */
-static void test_turn__an_interrupted_wait_does_not_count(void **state)
+static void test_turn__an_interrupted_wait_does_not_count(void **)
 {
     const struct itimerval every = {{0, 5000}, {0, 5000}}, never = {{0, 0}, {0, 0}};
     uv_loop_t loop;
 
-    (void)state;
     assert_true(signal(SIGALRM, on_alarm) != SIG_ERR);
     assert_int_equal(uv_loop_init(&loop), 0);
     assert_int_equal(uv_timer_init(&loop, &timer), 0);

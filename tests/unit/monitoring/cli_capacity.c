@@ -69,12 +69,11 @@ static const struct doctor_finding *advise(const struct layout *layout)
     return found.n > 0 ? &found.list[0] : NULL;
 }
 
-static void test_capacity__the_first_disk_to_fill_decides(void **state)
+static void test_capacity__the_first_disk_to_fill_decides(void **)
 {
     struct layout layout = {"aabbc", "11111", {GIB(9), GIB(9), GIB(9), GIB(9), GIB(10)}};
     struct capacity capacity = measure(&layout, 3);
 
-    (void)state;
     assert_int_equal(capacity.limiting, 4);
     assert_int_equal(capacity.usable_bytes, GIB(10));
     assert_int_equal(capacity.disk_bytes, GIB(46));
@@ -93,23 +92,21 @@ static void test_capacity__the_first_disk_to_fill_decides(void **state)
     assert_int_equal(capacity.limiting, 1);
 }
 
-static void test_capacity__it_needs_the_disk_of_each_member_with_a_share(void **state)
+static void test_capacity__it_needs_the_disk_of_each_member_with_a_share(void **)
 {
     struct layout layout = {"abc", "111", {GIB(2), GIB(3), capacity_of_disk(0, 0)}};
 
-    (void)state;
     assert_false(measure(&layout, 3).is_known);
     layout.weights = "11w";
     assert_int_equal(measure(&layout, 3).usable_bytes, GIB(2));
 }
 
-static void test_doctor__it_suggests_weights_only_if_they_help(void **state)
+static void test_doctor__it_suggests_weights_only_if_they_help(void **)
 {
     struct layout mixed = {"aabbcc", "111111", {GIB(1), GIB(4), GIB(1), GIB(4), GIB(1), GIB(4)}};
     const struct layout lone = {"aabbc", "11111", {GIB(1), GIB(1), GIB(1), GIB(1), GIB(1)}};
     const struct doctor_finding *finding = advise(&mixed);
 
-    (void)state;
     assert_non_null(finding);
     assert_int_equal(finding->level, FINDING_SOON);
     assert_non_null(strstr(finding->fix, ": n2 4, n4 4, n6 4."));
@@ -126,7 +123,7 @@ static void test_doctor__it_suggests_weights_only_if_they_help(void **state)
     assert_non_null(strstr(finding->fix, "Give n5 a larger disk"));
 }
 
-static void test_doctor__only_voters_are_missing_from_the_quorum(void **state)
+static void test_doctor__only_voters_are_missing_from_the_quorum(void **)
 {
     static struct findings found;
     json_t *cluster = json_loads(
@@ -136,7 +133,6 @@ static void test_doctor__only_voters_are_missing_from_the_quorum(void **state)
         "{\"name\": \"n3\", \"role\": \"learner\", \"votes\": false, \"reachable\": true}]}",
         0, NULL);
 
-    (void)state;
     cluster_find(cluster, &found);
     json_decref(cluster);
     assert_non_null(strstr(found.list[0].what, "of 1 voter, n1 cannot be reached"));
@@ -156,7 +152,7 @@ static bool has_finding(const json_t *cluster, enum finding_level level, const c
     return false;
 }
 
-static void test_doctor__it_checks_the_standby_site(void **state)
+static void test_doctor__it_checks_the_standby_site(void **)
 {
     json_t *cluster = json_loads(
         "{\"write_quorum\": 1, \"space\": {\"copies\": 3},"
@@ -167,7 +163,6 @@ static void test_doctor__it_checks_the_standby_site(void **state)
         0, NULL);
     json_t *members = json_object_get(cluster, "members"), *standby = json_array_get(members, 1);
 
-    (void)state;
     assert_false(has_finding(cluster, FINDING_SOON, ""));
     assert_true(has_finding(cluster, FINDING_GOOD, "would have 1 voter, and could not lose"));
     json_object_set_new(standby, "free_bytes", json_integer(499));

@@ -45,20 +45,18 @@ static void check_worst(const char *text, const char *what)
     free(found);
 }
 
-static void test_cluster__lost_blobs_are_not_being_repaired(void **state)
+static void test_cluster__lost_blobs_are_not_being_repaired(void **)
 {
     struct findings *found = find(
         CLUSTER(MEMBER("n1", ""), ", \"under_replicated\": 2, \"repair\": {\"lost_blobs\": 2}"),
         cluster_find);
 
-    (void)state;
     assert_int_equal(findings_count(found), 1);
     free(found);
 }
 
-static void test_cluster__the_cause_comes_first(void **state)
+static void test_cluster__the_cause_comes_first(void **)
 {
-    (void)state;
     check_worst(CLUSTER(MEMBER("n1", "") "," MEMBER("n2", ""), ""), NULL);
     check_worst(CLUSTER(MEMBER("n1", "") ",{\"name\": \"n2\", \"reachable\": false}",
                         ", \"under_replicated\": 7"),
@@ -90,7 +88,7 @@ static void find_time(const json_t *cluster, struct findings *out)
     cluster_time_find(cluster, 1000000000000u, out); /* 2001-09-09T01:46:40Z */
 }
 
-static void test_cluster__its_time_is_compared_with_this_machine(void **state)
+static void test_cluster__its_time_is_compared_with_this_machine(void **)
 {
     static const struct {
         const char *time, *cleanup_time, *what;
@@ -102,7 +100,6 @@ static void test_cluster__its_time_is_compared_with_this_machine(void **state)
         {"2001-09-07T01:46", "2001-09-07T01:46", "2d behind", FINDING_SOON},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct findings *found;
         char text[160];
@@ -121,7 +118,7 @@ static void test_cluster__its_time_is_compared_with_this_machine(void **state)
 }
 
 /* The one that is asked may be the one with the wrong clock. */
-static void test_cluster__the_clock_of_the_fewest_is_wrong(void **state)
+static void test_cluster__the_clock_of_the_fewest_is_wrong(void **)
 {
     const char *text = CLUSTER(
         MEMBER("n1", ", \"clock_skew_ms\": -3600010") "," MEMBER(
@@ -129,7 +126,6 @@ static void test_cluster__the_clock_of_the_fewest_is_wrong(void **state)
         "");
     struct findings *found = find(text, cluster_find);
 
-    (void)state;
     assert_int_equal(findings_count(found), 1);
     assert_non_null(strstr(findings_worst(found)->what, "n2 is 3600 s ahead"));
     free(found);
@@ -139,18 +135,16 @@ static void test_cluster__the_clock_of_the_fewest_is_wrong(void **state)
     "{\"has_quorum\": true, \"can_lose_a_node\": {\"yes\": false, \"why\": \"few copies\"}, "      \
     "\"under_replicated\": " n ", \"members\": [" MEMBER("n1", "") "," MEMBER("n2", "") "]}"
 
-static void test_cluster__copies_of_a_push_are_no_fault(void **state)
+static void test_cluster__copies_of_a_push_are_no_fault(void **)
 {
-    (void)state;
     check_worst(SHORT("3"), NULL);
     check_worst(SHORT("3, \"under_replicated_seconds\": 20"), NULL);
     check_worst(SHORT("3, \"under_replicated_seconds\": 3600"), "3 blobs have too few copies");
     check_worst(SHORT("20000"), "20000 blobs have too few copies");
 }
 
-static void test_cluster__no_quorum_is_worse_than_a_node(void **state)
+static void test_cluster__no_quorum_is_worse_than_a_node(void **)
 {
-    (void)state;
     check_worst("{\"has_quorum\": false, \"members\": [" MEMBER(
                     "n1", "") ",{\"name\": \"n2\", \"reachable\": false},{\"name\": \"n3\", "
                               "\"reachable\": false}]}",
@@ -163,11 +157,10 @@ static void test_cluster__no_quorum_is_worse_than_a_node(void **state)
 #define GONE(name)          GONE_AS(name, "")
 
 /* Nobody should give up a cluster that works again in a second. */
-static void test_cluster__an_election_is_no_loss(void **state)
+static void test_cluster__an_election_is_no_loss(void **)
 {
     struct findings *found;
 
-    (void)state;
     check_worst(LEADERLESS(MEMBER("n2", "") "," MEMBER("n3", "")),
                 "the nodes are electing a leader");
     /* The cause comes first. */
@@ -191,15 +184,14 @@ static void test_cluster__an_election_is_no_loss(void **state)
 #define STANDBY ", \"standby\": true, \"votes\": false"
 
 /* n1 and n2 have their new votes, n3 has none yet, and the old site still has its own. */
-static void test_cluster__a_switch_over_has_voters_at_both_sites(void **state)
+static void test_cluster__a_switch_over_has_voters_at_both_sites(void **)
 {
-    (void)state;
     check_worst(LEADERLESS(MEMBER("n2", "") "," MEMBER("n3", LEARNER) "," GONE_AS("n4", STANDBY) //
                            "," GONE_AS("n5", STANDBY)),
                 "of 4 voters, n4, n5 cannot be reached");
 }
 
-static void test_cluster__a_warning_has_its_own_subject(void **state)
+static void test_cluster__a_warning_has_its_own_subject(void **)
 {
     struct findings *found =
         find(CLUSTER(MEMBER("n1", ""),
@@ -208,7 +200,6 @@ static void test_cluster__a_warning_has_its_own_subject(void **state)
                      "\"old of the old cluster is not fenced yet\"]"),
              cluster_find);
 
-    (void)state;
     assert_int_equal(findings_count(found), 2);
     assert_string_equal(found->list[1].about, "certificate");
     assert_string_equal(found->list[2].about, "fence");
@@ -217,7 +208,7 @@ static void test_cluster__a_warning_has_its_own_subject(void **state)
     free(found);
 }
 
-static void test_cluster__a_warning_is_known_by_its_code(void **state)
+static void test_cluster__a_warning_is_known_by_its_code(void **)
 {
     struct findings *found =
         find(CLUSTER(MEMBER("n1", ""),
@@ -225,27 +216,24 @@ static void test_cluster__a_warning_is_known_by_its_code(void **state)
                      "\"warnings\": [\"one\", \"two\", \"a certificate is not fenced\"]"),
              cluster_find);
 
-    (void)state;
     assert_int_equal(findings_count(found), 2);
     assert_string_equal(found->list[1].about, "certificate");
     assert_string_equal(found->list[2].about, "cluster");
     free(found);
 }
 
-static void test_cluster__a_full_standby_disk_is_only_a_warning(void **state)
+static void test_cluster__a_full_standby_disk_is_only_a_warning(void **)
 {
     struct findings *found =
         find(CLUSTER(MEMBER("n1", "") "," MEMBER("n2", STANDBY ", \"out_of_inodes\": true"), ""),
              cluster_find);
 
-    (void)state;
     assert_int_equal(findings_worst(found)->level, FINDING_SOON);
     free(found);
 }
 
-static void test_cluster__the_health_decides(void **state)
+static void test_cluster__the_health_decides(void **)
 {
-    (void)state;
     check_worst(CLUSTER(MEMBER("n1", ""), PROBLEM("content_link", "true")), "it is content_link");
     check_worst(CLUSTER(MEMBER("n1", ""), PROBLEM("unknown", "false")), "it is unknown");
     check_worst(CLUSTER(MEMBER("n1", ""), PROBLEM("of_a_later_version", "true")), "later_version");
@@ -258,9 +246,8 @@ static void test_cluster__the_health_decides(void **state)
                 "n1 runs an earlier version");
 }
 
-static void test_cluster__one_node_alone_is_no_fault(void **state)
+static void test_cluster__one_node_alone_is_no_fault(void **)
 {
-    (void)state;
     check_worst(
         "{\"has_quorum\": true, \"can_lose_a_node\": {\"yes\": false, \"why\": \"it is the only "
         "one\"}, \"members\": [" MEMBER("n1", "") "]}",
@@ -271,11 +258,10 @@ static void test_cluster__one_node_alone_is_no_fault(void **state)
         "n2 catches up");
 }
 
-static void test_others__what_does_not_answer_is_named(void **state)
+static void test_others__what_does_not_answer_is_named(void **)
 {
     struct findings *found;
 
-    (void)state;
     found = find("{\"read_only\": [{\"repositories\": \"dev/**\", \"since\": \"2026-12-24\"}]}",
                  frozen_find);
     assert_non_null(strstr(findings_worst(found)->what, "dev/** is read-only since"));
@@ -320,7 +306,7 @@ static void test_others__what_does_not_answer_is_named(void **state)
 #define WEBHOOK(state) "{\"webhooks\": [{\"name\": \"argo\", \"state\": {" state "}}]}"
 #define LONG_AGO       "\"2020-01-01T00:00:00Z\""
 
-static void test_webhooks__are_bad_once_they_fail_for_long(void **state)
+static void test_webhooks__are_bad_once_they_fail_for_long(void **)
 {
     static const struct {
         const char *answer;
@@ -335,7 +321,6 @@ static void test_webhooks__are_bad_once_they_fail_for_long(void **state)
         {WEBHOOK("\"condition\": \"failing\", \"failing_since\": " LONG_AGO), FINDING_BAD},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct findings *found = find(cases[i].answer, webhooks_find);
 
@@ -345,7 +330,7 @@ static void test_webhooks__are_bad_once_they_fail_for_long(void **state)
     }
 }
 
-static void test_member_tls__one_common_host_is_enough(void **state)
+static void test_member_tls__one_common_host_is_enough(void **)
 {
     static const struct {
         const char *cluster, *member, *cause;
@@ -367,7 +352,6 @@ static void test_member_tls__one_common_host_is_enough(void **state)
         {"localhost", "localhost", NULL},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct findings *found = calloc(1, sizeof *found);
 

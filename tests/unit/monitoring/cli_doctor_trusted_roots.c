@@ -32,7 +32,7 @@ static json_t *entry_of(struct listed listed)
     return entry;
 }
 
-static void test_doctor__warns_of_a_root_without_a_current_ca(void **state)
+static void test_doctor__warns_of_a_root_without_a_current_ca(void **)
 {
     static const struct {
         struct listed first, second;
@@ -48,7 +48,6 @@ static void test_doctor__warns_of_a_root_without_a_current_ca(void **state)
     };
     static struct findings found;
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         json_t *answer = json_pack("{s:[{}, {s:s, s:{s:{s:{}, s:{s:{s:[o,o]}}}}}]}", "pipelines",
                                    "name", "shop", "document", "roots", "own", "sigstore",
@@ -71,7 +70,7 @@ static json_t *promotion_of(const char *pipeline, const char *reason)
     return json_pack("{s:s, s:[{}, {s:s}]}", "pipeline", pipeline, "gates", "reason", reason);
 }
 
-static void test_doctor__names_each_pipeline_with_such_a_refusal_once(void **state)
+static void test_doctor__names_each_pipeline_with_such_a_refusal_once(void **)
 {
     const char *stale = "the CA " REFUSAL_STALE_ROOT " of sigstore";
     json_t *answer = json_pack("{s:[o,o,o,o]}", "promotions", promotion_of("shop", stale),
@@ -79,7 +78,6 @@ static void test_doctor__names_each_pipeline_with_such_a_refusal_once(void **sta
                                promotion_of("shop", stale), promotion_of("bank", stale));
     static struct findings found;
 
-    (void)state;
     trusted_root_refusals_find(answer, &found);
     assert_int_equal(findings_count(&found), 2);
     assert_non_null(strstr(found.list[0].what, "pipeline shop may be out of date"));

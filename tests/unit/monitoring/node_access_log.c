@@ -19,9 +19,8 @@
 static char directory[] = "/tmp/node_access_log.XXXXXX";
 static char path[64], older[64];
 
-static int setup(void **state)
+static int setup(void **)
 {
-    (void)state;
     if (mkdtemp(directory) == NULL) {
         return -1;
     }
@@ -30,9 +29,8 @@ static int setup(void **state)
     return 0;
 }
 
-static int teardown(void **state)
+static int teardown(void **)
 {
-    (void)state;
     (void)unlink(path);
     (void)unlink(older);
     return rmdir(directory);
@@ -60,24 +58,22 @@ static void use(struct access_log *log, const char *place)
     }
 }
 
-static void test_log__nothing_without_a_place(void **state)
+static void test_log__nothing_without_a_place(void **)
 {
     struct access_log *log = access_log_open();
 
-    (void)state;
     use(log, "");
     assert_false(access_log_is_on(log));
     access_log_write(log, BYTES_LITERAL("nobody\n"));
     access_log_close(log);
 }
 
-static void test_log__a_renamed_file_is_followed_by_a_new_one(void **state)
+static void test_log__a_renamed_file_is_followed_by_a_new_one(void **)
 {
     struct access_log *log = access_log_open();
     struct stat status;
     char *text;
 
-    (void)state;
     use(log, path);
     access_log_write(log, BYTES_LITERAL("one\n"));
     access_log_close(log); /* Writes what waits. */
@@ -98,13 +94,12 @@ static void test_log__a_renamed_file_is_followed_by_a_new_one(void **state)
     free(text);
 }
 
-static void test_log__a_bad_place_changes_nothing(void **state)
+static void test_log__a_bad_place_changes_nothing(void **)
 {
     struct access_log *log = access_log_open();
     struct reason why = {""};
     char *text;
 
-    (void)state;
     (void)unlink(path);
     use(log, path);
     assert_int_not_equal(access_log_use(log, "/no/such/directory/log", &why), OK);
@@ -116,11 +111,10 @@ static void test_log__a_bad_place_changes_nothing(void **state)
     free(text);
 }
 
-static void test_check__a_place_is_looked_at_and_not_made(void **state)
+static void test_check__a_place_is_looked_at_and_not_made(void **)
 {
     struct reason why = {""};
 
-    (void)state;
     (void)unlink(path);
     assert_int_equal(access_log_check("", &why), OK);
     assert_int_equal(access_log_check("-", &why), OK);
@@ -131,11 +125,10 @@ static void test_check__a_place_is_looked_at_and_not_made(void **state)
     assert_non_null(strstr(why.text, "/no/such/directory/"));
 }
 
-static void test_log__lines_that_a_full_disk_refuses_are_counted(void **state)
+static void test_log__lines_that_a_full_disk_refuses_are_counted(void **)
 {
     struct access_log *log = access_log_open();
 
-    (void)state;
     use(log, "/dev/full");
     access_log_write(log, BYTES_LITERAL("lost\nlost\n"));
     for (int i = 0; i < 1000 && access_log_lost(log) == 0; i++) {
@@ -145,7 +138,7 @@ static void test_log__lines_that_a_full_disk_refuses_are_counted(void **state)
     access_log_close(log);
 }
 
-static void test_traffic__a_line_is_one_json_object(void **state)
+static void test_traffic__a_line_is_one_json_object(void **)
 {
     const struct log_origin origin = {.id = "ci-1", .address = "192.0.2.7"};
     const struct request_facts request = {.origin = &origin,
@@ -165,7 +158,6 @@ static void test_traffic__a_line_is_one_json_object(void **state)
     json_t *line;
     char *text;
 
-    (void)state;
     (void)unlink(path);
     config_init(&config);
     snprintf(config.access_log, sizeof config.access_log, "%s", path);

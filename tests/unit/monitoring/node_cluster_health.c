@@ -77,9 +77,8 @@ static void check(enum health_answer answer, size_t n_problems, const char *why)
     }
 }
 
-static void test_health__three_healthy_nodes_are_needed(void **state)
+static void test_health__three_healthy_nodes_are_needed(void **)
 {
-    (void)state;
     begin(3);
     check(HEALTH_ANSWER_YES, 0, "all 3 voters are healthy");
     view.log.has_quorum = false;
@@ -100,9 +99,8 @@ static void test_health__three_healthy_nodes_are_needed(void **state)
     }
 }
 
-static void test_health__changes_need_a_majority_of_working_disks(void **state)
+static void test_health__changes_need_a_majority_of_working_disks(void **)
 {
-    (void)state;
     begin(3);
     told(2)->health = HEALTH_DISK_HANGS;
     told(3)->health = HEALTH_STUCK;
@@ -115,9 +113,8 @@ static void test_health__changes_need_a_majority_of_working_disks(void **state)
     check(HEALTH_ANSWER_NO, 4, "2 of 5 nodes");
 }
 
-static void test_health__without_fresh_reports_it_is_unknown(void **state)
+static void test_health__without_fresh_reports_it_is_unknown(void **)
 {
-    (void)state;
     begin(3);
     silence(2, HEALTH_UNKNOWN);
     check(HEALTH_ANSWER_UNKNOWN, 1, "n2 has not reported its health");
@@ -131,9 +128,8 @@ static void test_health__without_fresh_reports_it_is_unknown(void **state)
     check(HEALTH_ANSWER_NO, 1, "on one node only");
 }
 
-static void test_health__a_broken_link_is_the_same_at_every_node(void **state)
+static void test_health__a_broken_link_is_the_same_at_every_node(void **)
 {
-    (void)state;
     for (size_t asked = 1; asked <= 3; asked++) {
         begin(3);
         view.log.id = asked;
@@ -152,14 +148,13 @@ static void test_health__a_broken_link_is_the_same_at_every_node(void **state)
     }
 }
 
-static void test_health__a_link_has_its_port_and_its_error(void **state)
+static void test_health__a_link_has_its_port_and_its_error(void **)
 {
     static const char *const texts[] = {
         [PORT_DATA] = "n3 cannot reach n2 on port 5200, which carries content: the error",
         [PORT_LOG] = "n3 cannot reach n2 on port 5100, which carries the Raft log: the error",
         [PORT_CLIENTS] = "n3 cannot reach the client port of n2 at the error"};
 
-    (void)state;
     for (enum port port = PORT_DATA; port <= PORT_CLIENTS; port++) {
         begin(3);
         snprintf(view.members[1].client_address, MEMBER_ADDRESS_MAX, "host:5000");
@@ -185,9 +180,8 @@ static void test_health__a_link_has_its_port_and_its_error(void **state)
 }
 
 /* Otherwise a healthy node would wait for them before it is safe. */
-static void test_health__absent_and_sick_nodes_have_no_broken_links(void **state)
+static void test_health__absent_and_sick_nodes_have_no_broken_links(void **)
 {
-    (void)state;
     begin(3);
     cut(1, 3);
     cut(2, 3);
@@ -202,9 +196,8 @@ static void test_health__absent_and_sick_nodes_have_no_broken_links(void **state
     assert_null(cluster_health_link_problem(&view.health, 1));
 }
 
-static void test_health__earlier_versions_are_judged_from_outside(void **state)
+static void test_health__earlier_versions_are_judged_from_outside(void **)
 {
-    (void)state;
     begin(3);
     silence(2, HEALTH_UNTOLD);
     silence(3, HEALTH_UNTOLD);
@@ -214,9 +207,8 @@ static void test_health__earlier_versions_are_judged_from_outside(void **state)
     check(HEALTH_ANSWER_NO, 1, "n1 cannot reach n3");
 }
 
-static void test_health__troubles_of_other_nodes_count(void **state)
+static void test_health__troubles_of_other_nodes_count(void **)
 {
-    (void)state;
     begin(3);
     told(2)->troubles = TROUBLE_SEES_CLONE | TROUBLE_ABOUT(3);
     check(HEALTH_ANSWER_NO, 1, "two processes are running as n3");
@@ -235,9 +227,8 @@ static void test_health__troubles_of_other_nodes_count(void **state)
     check(HEALTH_ANSWER_NO, 1, "a push waits for 3 copies, and 2 nodes would be left");
 }
 
-static void test_health__only_new_content_may_lack_a_copy(void **state)
+static void test_health__only_new_content_may_lack_a_copy(void **)
 {
-    (void)state;
     begin(3);
     view.under_replicated = 5;
     view.under_replicated_ms = 60000;
@@ -252,9 +243,8 @@ static void test_health__only_new_content_may_lack_a_copy(void **state)
     check(HEALTH_ANSWER_NO, 2, "too few copies");
 }
 
-static void test_health__each_blob_belongs_to_one_problem(void **state)
+static void test_health__each_blob_belongs_to_one_problem(void **)
 {
-    (void)state;
     for (unsigned lost = 1; lost <= 3; lost++) {
         for (unsigned few = 0; few <= 3; few++) {
             begin(3);
@@ -267,9 +257,8 @@ static void test_health__each_blob_belongs_to_one_problem(void **state)
     }
 }
 
-static void test_health__a_node_counts_only_with_its_files(void **state)
+static void test_health__a_node_counts_only_with_its_files(void **)
 {
-    (void)state;
     begin(3);
     told(2)->troubles = TROUBLE_BLOBS_UNCHECKED;
     check(HEALTH_ANSWER_UNKNOWN, 1, "is still checking that its files are there");
@@ -284,9 +273,8 @@ static void test_health__a_node_counts_only_with_its_files(void **state)
     check(HEALTH_ANSWER_NO, 1, "blob files are missing");
 }
 
-static void test_health__problems_beyond_the_list_count(void **state)
+static void test_health__problems_beyond_the_list_count(void **)
 {
-    (void)state;
     begin(CONSENSUS_MEMBERS_MAX);
     for (size_t node = 1; node <= CONSENSUS_MEMBERS_MAX; node++) {
         told(node)->reaches = bit(node);
@@ -347,9 +335,8 @@ static void check_zones(enum health_answer answer, const char *why)
     }
 }
 
-static void test_health__storage_nodes_count_for_copies_but_not_for_the_quorum(void **state)
+static void test_health__storage_nodes_count_for_copies_but_not_for_the_quorum(void **)
 {
-    (void)state;
     begin_layout("---__");
     check(HEALTH_ANSWER_YES, 0, "all 3 voters and 2 storage nodes are healthy");
     assert_int_equal(view.health.zones.n, 0);
@@ -368,9 +355,8 @@ static void test_health__storage_nodes_count_for_copies_but_not_for_the_quorum(v
     check(HEALTH_ANSWER_NO, 3, "n3 is not ready");
 }
 
-static void test_health__a_storage_node_is_judged_like_any_other(void **state)
+static void test_health__a_storage_node_is_judged_like_any_other(void **)
 {
-    (void)state;
     begin_layout("---_");
     told(1)->progress.commit_index = told(1)->progress.applied_index = 20000;
     told(2)->progress.applied_index = told(3)->progress.applied_index = 20000;
@@ -389,9 +375,8 @@ static void test_health__a_storage_node_is_judged_like_any_other(void **state)
     assert_null(strstr(view.health.why, "delete"));
 }
 
-static void test_health__a_pending_change_of_a_vote_is_a_problem(void **state)
+static void test_health__a_pending_change_of_a_vote_is_a_problem(void **)
 {
-    (void)state;
     begin_layout("abcA");
     view.members[3].is_nonvoting = false;
     check(HEALTH_ANSWER_NO, 1, "n4 is to become a voter");
@@ -401,7 +386,7 @@ static void test_health__a_pending_change_of_a_vote_is_a_problem(void **state)
     check_zones(HEALTH_ANSWER_NO, "n4 is to become a storage node");
 }
 
-static void test_zones__the_layout_does_not_change_the_answer_for_a_node(void **state)
+static void test_zones__the_layout_does_not_change_the_answer_for_a_node(void **)
 {
     static const struct {
         const char *layout, *why;
@@ -418,7 +403,6 @@ static void test_zones__the_layout_does_not_change_the_answer_for_a_node(void **
         {"ab-", "n3 has no zone", HEALTH_ANSWER_UNKNOWN},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         begin_layout(cases[i].layout);
         check_zones(cases[i].answer, cases[i].why);
@@ -429,9 +413,8 @@ static void test_zones__the_layout_does_not_change_the_answer_for_a_node(void **
     check_zones(HEALTH_ANSWER_NO, "only one zone stores content");
 }
 
-static void test_zones__all_content_must_be_in_two(void **state)
+static void test_zones__all_content_must_be_in_two(void **)
 {
-    (void)state;
     begin_layout("abcab");
     view.in_one_zone = 7;
     check_zones(HEALTH_ANSWER_NO, "7 blobs are in only one zone: `caisson replication list`");
@@ -442,9 +425,8 @@ static void test_zones__all_content_must_be_in_two(void **state)
     check_zones(HEALTH_ANSWER_NO, "copies is 1");
 }
 
-static void test_zones__the_rest_must_take_a_push(void **state)
+static void test_zones__the_rest_must_take_a_push(void **)
 {
-    (void)state;
     begin_layout("abcab");
     view.write_quorum = 4;
     check_zones(HEALTH_ANSWER_NO, "without zone a, 3 nodes with free space");
@@ -456,9 +438,8 @@ static void test_zones__the_rest_must_take_a_push(void **state)
     check_zones(HEALTH_ANSWER_NO, "without zone a, only one zone would have free space");
 }
 
-static void test_zones__yes_needs_fresh_reports_and_all_links(void **state)
+static void test_zones__yes_needs_fresh_reports_and_all_links(void **)
 {
-    (void)state;
     begin_layout("abcAB");
     told(5)->reported_ms_ago = CLUSTER_HEALTH_REPORT_COUNTS_MS + 1;
     check_zones(HEALTH_ANSWER_UNKNOWN, "n5 has not recently reported");
@@ -497,9 +478,8 @@ static void check_standby(size_t n_problems, enum problem_kind kind, const char 
     assert_null(cluster_health_link_problem(&view.health, 1));
 }
 
-static void test_standby__a_long_or_unknown_lag_is_a_problem(void **state)
+static void test_standby__a_long_or_unknown_lag_is_a_problem(void **)
 {
-    (void)state;
     begin_sites(2);
     view.sites.standby.lag_ms = SITE_LAG_TOLERATED_MS;
     check(HEALTH_ANSWER_YES, 0, "all 3 voters are healthy");
@@ -511,9 +491,8 @@ static void test_standby__a_long_or_unknown_lag_is_a_problem(void **state)
     check_standby(1, PROBLEM_SITE_BEHIND, "has no nodes");
 }
 
-static void test_standby__its_nodes_and_links_are_judged_apart(void **state)
+static void test_standby__its_nodes_and_links_are_judged_apart(void **)
 {
-    (void)state;
     begin_sites(2);
     stop(4);
     stop(5);
@@ -532,9 +511,8 @@ static void test_standby__its_nodes_and_links_are_judged_apart(void **state)
     check_standby(1, PROBLEM_STANDBY_NODE, "carries content");
 }
 
-static void test_standby__a_node_that_is_cut_off_says_so(void **state)
+static void test_standby__a_node_that_is_cut_off_says_so(void **)
 {
-    (void)state;
     begin_sites(1);
     view.log.id = 4;
     view.log.has_quorum = false;
@@ -553,9 +531,8 @@ static void begin_switch_over(void)
     view.sites.standby.n_voters = 2;
 }
 
-static void test_standby__its_votes_count_during_a_switch_over(void **state)
+static void test_standby__its_votes_count_during_a_switch_over(void **)
 {
-    (void)state;
     begin_switch_over();
     check(HEALTH_ANSWER_NO, 1, "the site dr still has 2 of the 5 votes");
     told(2)->health = told(3)->health = HEALTH_DISK_FAILS;
@@ -581,13 +558,12 @@ static uint64_t lag_at(struct catalog_fixture *fixture, uint64_t now_ms)
     return view.sites.standby.lag_ms;
 }
 
-static void test_lag__is_the_age_of_the_oldest_missing_entry_or_blob(void **state)
+static void test_lag__is_the_age_of_the_oldest_missing_entry_or_blob(void **)
 {
     const struct digest digest = digest_of_text("a layer");
     struct catalog_fixture fixture;
     uint64_t pushed_ms;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_8);
     assert_int_equal(site_create(&fixture, "dr", 0), OK);

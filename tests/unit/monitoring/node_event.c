@@ -166,11 +166,10 @@ static void test_event__a_cut_trail_is_told(void **state)
 }
 
 static void flood_apply(const struct command_context *context, struct unpacker *body,
-                        struct outcome *outcome)
+                        struct outcome *)
 {
     const struct digest digest = digest_of_text("a");
 
-    (void)outcome;
     for (uint64_t n = unpack_uint(body); n > 0; n--) {
         event_log_add_tag(context, text_of("flood"), text_of("1"), &digest, NULL);
     }
@@ -210,11 +209,10 @@ static void test_event__the_log_is_bounded(void **state)
     catalog_read_end(&txn);
 }
 
-static void test_event__none_below_its_level(void **state)
+static void test_event__none_below_its_level(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     shop_open_at(&fixture, LEVEL_7 - 1);
     (void)fixture_image(&fixture, DEV, "a", "1");
     assert_int_equal(last_event(&fixture), 0);
@@ -245,11 +243,10 @@ static void test_event__cursors(void **state)
     catalog_read_end(&txn);
 }
 
-static void test_event__patterns_of_no_type_are_refused(void **state)
+static void test_event__patterns_of_no_type_are_refused(void **)
 {
     struct reason why;
 
-    (void)state;
     assert_int_equal(event_pattern_check(text_of("promotion.*"), &why), OK);
     assert_int_equal(event_pattern_check(text_of("tag.removed"), &why), ERROR_INVALID);
     assert_int_equal(event_pattern_check(BYTES_NONE, &why), ERROR_INVALID);

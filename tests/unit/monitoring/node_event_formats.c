@@ -52,7 +52,7 @@ static const char *sentence_of(const struct event *event)
     return text;
 }
 
-static void test_sentence__says_what_happened(void **state)
+static void test_sentence__says_what_happened(void **)
 {
     static const char *const cases[][3] = {
         {"image.tagged", "'actor':'ci','repository':'dev/web','tag':'1'," DIGEST,
@@ -119,7 +119,6 @@ static void test_sentence__says_what_happened(void **state)
         {"gadget.polished", "'actor':'ann','object':'g1'", "gadget g1 polished, by ann"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct event event = event_of(cases[i][0], cases[i][1]);
 
@@ -128,7 +127,7 @@ static void test_sentence__says_what_happened(void **state)
     }
 }
 
-static void test_link__names_what_waits(void **state)
+static void test_link__names_what_waits(void **)
 {
     static const char *const cases[][3] = {
         {"promotion.awaiting-approval", "'pipeline':'shop','promotion':'P1'", "u/#/promotion/P1"},
@@ -137,7 +136,6 @@ static void test_link__names_what_waits(void **state)
         {"policy.changed", "'pipeline':'shop','details':{'revision':'R1'}", "u/#/pipeline/shop"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct event event = event_of(cases[i][0], cases[i][1]);
         json_t *cloudevent = event_cloudevent(&event, &(struct event_origin){.url = text_of("u")});
@@ -149,7 +147,7 @@ static void test_link__names_what_waits(void **state)
     }
 }
 
-static void test_chat_text__takes_the_life_out_of_markup(void **state)
+static void test_chat_text__takes_the_life_out_of_markup(void **)
 {
     static const char *const cases[][2] = {
         {"prod/shop_eu/web:1.4.2-rc.1 entered prod: ok", NULL},
@@ -161,7 +159,6 @@ static void test_chat_text__takes_the_life_out_of_markup(void **state)
     };
     struct buffer out;
 
-    (void)state;
     buffer_init(&out, CHAT_TEXT_MAX);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         buffer_clear(&out);
@@ -191,12 +188,11 @@ static void assert_bodies_fit(const struct event *event)
     buffer_release(&out);
 }
 
-static void test_bodies__of_every_type_are_bounded_whatever_people_wrote(void **state)
+static void test_bodies__of_every_type_are_bounded_whatever_people_wrote(void **)
 {
     static const char *const pieces[] = {"&", "@a", "@\xf0\x9f\x9a\xa2", "\n", "\xc3\xa4."};
     struct buffer long_text;
 
-    (void)state;
     buffer_init(&long_text, 8192);
     for (size_t i = 0; i < sizeof pieces / sizeof pieces[0]; i++) {
         json_t *text;
@@ -222,7 +218,7 @@ static void test_bodies__of_every_type_are_bounded_whatever_people_wrote(void **
     buffer_release(&long_text);
 }
 
-static void test_json__omits_the_largest_members_to_fit_github(void **state)
+static void test_json__omits_the_largest_members_to_fit_github(void **)
 {
     static const struct {
         size_t n_tags;
@@ -230,7 +226,6 @@ static void test_json__omits_the_largest_members_to_fit_github(void **state)
     } rows[] = {{10, NULL}, {4000, NULL}, {8000, "\"omitted\":[\"images\"]"}};
     struct event_origin origin = {BYTES_LITERAL("r.example"), BYTES_LITERAL("https://r.example")};
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct event event = {.type = "promotion.committed"};
         json_t *tags = json_array();

@@ -76,11 +76,10 @@ static void expect_number(const json_t *item, const char *key, int64_t number)
     assert_int_equal(json_integer_value(json_object_get(item, key)), number);
 }
 
-static void test_record__the_query_is_left_out(void **state)
+static void test_record__the_query_is_left_out(void **)
 {
     json_t *item;
 
-    (void)state;
     talk(&server, "GET /hello?token=secret HTTP/1.1\r\nX-Request-Id: query\r\n" CLOSE "\r\n");
     item = remembered("query");
     expect_text(item, "path", "/hello");
@@ -93,11 +92,10 @@ static void test_record__the_query_is_left_out(void **state)
     json_decref(item);
 }
 
-static void test_record__bodies_are_counted(void **state)
+static void test_record__bodies_are_counted(void **)
 {
     json_t *item;
 
-    (void)state;
     talk(&server, "PUT /echo HTTP/1.1\r\nX-Request-Id: body\r\nTransfer-Encoding: chunked\r\n" CLOSE
                   "\r\n3\r\nabc\r\n4\r\ndefg\r\n0\r\n\r\n");
     item = remembered("body");
@@ -110,11 +108,10 @@ static void test_record__bodies_are_counted(void **state)
     json_decref(item);
 }
 
-static void test_record__failures_say_why(void **state)
+static void test_record__failures_say_why(void **)
 {
     json_t *item;
 
-    (void)state;
     talk(&server, "GET /refuse HTTP/1.1\r\nX-Request-Id: refused\r\n" CLOSE "\r\n");
     item = remembered("refused");
     expect_number(item, "status", 409);
@@ -128,13 +125,12 @@ static void test_record__failures_say_why(void **state)
 }
 
 /* It announces a body, is asked for it, and goes away. */
-static void test_record__a_client_that_leaves(void **state)
+static void test_record__a_client_that_leaves(void **)
 {
     const struct linger at_once = {.l_onoff = 1};
     int fd = http_client_open(&server);
     json_t *item;
 
-    (void)state;
     buffer_clear(&answer);
     http_client_send(fd, BYTES_LITERAL("PUT /echo HTTP/1.1\r\nX-Request-Id: gone\r\nHost: a\r\n"
                                        "Expect: 100-continue\r\nContent-Length: 9\r\n\r\n"));
@@ -147,18 +143,16 @@ static void test_record__a_client_that_leaves(void **state)
     json_decref(item);
 }
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-    (void)state;
     buffer_init(&answer, 1u << 20);
     server.worker.traffic = traffic_open("node-1");
     http_server_start(&server, routes, NULL, true);
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-    (void)state;
     http_server_stop(&server);
     traffic_close(server.worker.traffic);
     buffer_release(&answer);

@@ -15,13 +15,12 @@ static enum webhook_format format;
 
 /* Add events of a repository, then keep only the newest ones, as a full log does. */
 static void apply_events(const struct command_context *context, struct unpacker *body,
-                         struct outcome *outcome)
+                         struct outcome *)
 {
     struct digest digest = digest_of_text("image");
     struct bytes repository;
     uint64_t kept;
 
-    (void)outcome;
     unpack_array_of(body, 3);
     repository = unpack_string(body, 100);
     for (uint64_t n = unpack_uint(body); n > 0; n--) {
@@ -74,9 +73,8 @@ static void put_webhook(const char *repositories)
     buffer_release(&patterns);
 }
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-    (void)state;
     format = WEBHOOK_CLOUDEVENTS;
     fixture_init(&fixture);
     catalog_close(fixture.catalog);
@@ -87,9 +85,8 @@ static int set_up(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-    (void)state;
     lane_forget(&lane);
     fixture_end(&fixture);
     return 0;
@@ -151,13 +148,12 @@ static bool store(struct webhook_state *out)
     return has_progress;
 }
 
-static void test_lane__pauses_grow_and_obey_the_receiver(void **state)
+static void test_lane__pauses_grow_and_obey_the_receiver(void **)
 {
     static const uint64_t pauses_s[] = {1, 2, 4, 8, 16, 32, 64, 128, 256};
     uint64_t first = add_events("prod/web", 2, EVENTS_KEPT) - 1;
     struct webhook_state stored;
 
-    (void)state;
     for (size_t i = 0; i < 100; i++) {
         assert_int_equal(next(EVENT_TAGGED), first);
         assert_int_equal(settle(POST_FAILED, 0), i == 0);
@@ -180,12 +176,11 @@ static void test_lane__pauses_grow_and_obey_the_receiver(void **state)
     assert_int_equal(lane.due_ms, 0);
 }
 
-static void test_lane__reports_what_was_dropped_and_catches_up(void **state)
+static void test_lane__reports_what_was_dropped_and_catches_up(void **)
 {
     uint64_t first = add_events("prod/web", 1, 10), last;
     struct webhook_state stored;
 
-    (void)state;
     assert_int_equal(next(EVENT_TAGGED), first);
     settle(POST_FAILED, 0);
     last = add_events("prod/web", 100, 10);
@@ -211,13 +206,12 @@ static void test_lane__reports_what_was_dropped_and_catches_up(void **state)
 }
 
 /* The metrics read the events after the stored position, and these cost more than tags. */
-static void test_lane__stores_a_position_after_some_unwanted_audit_records(void **state)
+static void test_lane__stores_a_position_after_some_unwanted_audit_records(void **)
 {
     struct webhook_record other = {.name = text_of("other"), .url = text_of("https://a.example/")};
     struct webhook_state stored;
     unsigned n_stored = 0;
 
-    (void)state;
     for (unsigned i = 0; i < 40; i++) {
         struct buffer command = fixture_command();
         struct command_id id = fixture_id(&fixture);
@@ -231,12 +225,11 @@ static void test_lane__stores_a_position_after_some_unwanted_audit_records(void 
     assert_int_equal(n_stored, 2);
 }
 
-static void test_lane__seldom_stores_a_position_among_unwanted_events(void **state)
+static void test_lane__seldom_stores_a_position_among_unwanted_events(void **)
 {
     struct webhook_state stored;
     uint64_t last;
 
-    (void)state;
     add_events("dev/web", LANE_UNSTORED_MAX / 2, EVENTS_KEPT);
     assert_int_equal(next(""), 0);
     assert_false(store(&stored));
@@ -291,12 +284,11 @@ static size_t serve(uint64_t duration_ms, uint64_t first_taken)
     return room.n;
 }
 
-static void test_lane__a_receiver_that_refuses_everything_loses_nothing(void **state)
+static void test_lane__a_receiver_that_refuses_everything_loses_nothing(void **)
 {
     uint64_t first = add_events("prod/web", 10, EVENTS_KEPT) - 9;
     struct webhook_state stored;
 
-    (void)state;
     assert_int_equal(serve(3600000, UINT64_MAX), 0);
     assert_true(store(&stored) && stored.position < first && stored.failing_since_ms > 0);
     assert_int_equal(serve(LANE_PAUSE_MAX_MS + 2000, 0), 10);
@@ -306,11 +298,10 @@ static void test_lane__a_receiver_that_refuses_everything_loses_nothing(void **s
     assert_true(store(&stored) && stored.n_skipped == 0 && stored.failing_since_ms == 0);
 }
 
-static void test_lane__a_receiver_that_comes_back_among_probes_gets_the_newest_last(void **state)
+static void test_lane__a_receiver_that_comes_back_among_probes_gets_the_newest_last(void **)
 {
     uint64_t first = add_events("prod/web", 2, EVENTS_KEPT) - 1;
 
-    (void)state;
     for (size_t i = 0; i < 2; i++) {
         assert_int_equal(next(EVENT_TAGGED), first);
         settle(POST_REFUSED, 0);
@@ -319,21 +310,19 @@ static void test_lane__a_receiver_that_comes_back_among_probes_gets_the_newest_l
     assert_true(room.numbers[1] == first && room.numbers[2] == first + 1);
 }
 
-static void test_lane__a_refused_event_does_not_hold_up_a_new_one(void **state)
+static void test_lane__a_refused_event_does_not_hold_up_a_new_one(void **)
 {
     uint64_t refused = add_events("prod/web", 1, EVENTS_KEPT);
     struct webhook_state stored;
 
-    (void)state;
     assert_int_equal(serve(600000, refused + 1), 0);
     add_events("prod/web", 1, EVENTS_KEPT);
     assert_int_equal(serve(2000, refused + 1), 1);
     assert_true(store(&stored) && stored.position == refused + 1 && stored.n_skipped == 1);
 }
 
-static void test_lane__chats_get_batches_at_their_pace(void **state)
+static void test_lane__chats_get_batches_at_their_pace(void **)
 {
-    (void)state;
     for (format = WEBHOOK_SLACK; format <= WEBHOOK_TEAMS; format++) {
         uint64_t last = add_events("prod/web", 40 * CHAT_BATCH_LINES_MAX, EVENTS_KEPT);
 
@@ -348,12 +337,11 @@ static void test_lane__chats_get_batches_at_their_pace(void **state)
     }
 }
 
-static void test_lane__keeps_the_last_skipped_events(void **state)
+static void test_lane__keeps_the_last_skipped_events(void **)
 {
     uint64_t last = add_events("prod/web", 301, EVENTS_KEPT) - 1;
     struct webhook_state stored;
 
-    (void)state;
     assert_int_equal(serve(3600000, last + 1), 1);
     assert_true(store(&stored));
     assert_int_equal(stored.n_skipped, WEBHOOK_SKIPPED_MAX);
@@ -361,12 +349,11 @@ static void test_lane__keeps_the_last_skipped_events(void **state)
     assert_int_equal(stored.failing_since_ms, 0);
 }
 
-static void test_lane__the_next_leader_goes_on_from_what_was_stored(void **state)
+static void test_lane__the_next_leader_goes_on_from_what_was_stored(void **)
 {
     uint64_t first = add_events("prod/web", 3, EVENTS_KEPT) - 2, since_ms;
     struct webhook_state stored;
 
-    (void)state;
     assert_int_equal(next(EVENT_TAGGED), first);
     settle(POST_FAILED, 0);
     assert_true(store(&stored));

@@ -58,11 +58,10 @@ static void assert_closes(struct owner *owner)
     assert_int_equal(uv_loop_close(&owner->loop), 0);
 }
 
-static void test_periodic__ticks_as_planned(void **state)
+static void test_periodic__ticks_as_planned(void **)
 {
     struct owner owner;
 
-    (void)state;
     owner_open(&owner);
     periodic_after(&owner.job, HOUR_MS);
     periodic_soon(&owner.job, 1);
@@ -82,11 +81,10 @@ static void test_periodic__ticks_as_planned(void **state)
     assert_closes(&owner);
 }
 
-static void test_periodic__a_close_waits_for_all_work_and_ends_the_ticks(void **state)
+static void test_periodic__a_close_waits_for_all_work_and_ends_the_ticks(void **)
 {
     struct owner owner;
 
-    (void)state;
     owner_open(&owner);
     periodic_after(&owner.job, 0);
     for (int i = 0; i < 3; i++) {
@@ -114,12 +112,11 @@ static void long_tick(struct periodic *job)
     }
 }
 
-static void test_periodic__leaves_the_loop_to_others_after_a_long_tick(void **state)
+static void test_periodic__leaves_the_loop_to_others_after_a_long_tick(void **)
 {
     struct owner owner = {.ticks = 0};
     uint64_t began_ms;
 
-    (void)state;
     assert_int_equal(uv_loop_init(&owner.loop), 0);
     periodic_init(&owner.job, &owner.loop, long_tick, release);
     periodic_after(&owner.job, 0);
@@ -137,9 +134,8 @@ static struct consensus_status log_status;
 static struct self self;
 static struct worker worker = {.self = &self};
 
-void control_status(struct control *control, struct consensus_status *out)
+void control_status(struct control *, struct consensus_status *out)
 {
-    (void)control;
     *out = log_status;
 }
 
@@ -186,7 +182,7 @@ static struct job_health health_after(enum job_id id, uint64_t ms)
     return health;
 }
 
-static void test_periodic__only_a_real_failure_of_a_proposal_counts(void **state)
+static void test_periodic__only_a_real_failure_of_a_proposal_counts(void **)
 {
     static const struct {
         enum error error, refusal;
@@ -206,7 +202,6 @@ static void test_periodic__only_a_real_failure_of_a_proposal_counts(void **state
     struct owner owner;
     uint64_t n = 0, began_ms;
 
-    (void)state;
     job_open(&owner, JOB_RETENTION);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct periodic_proposal proposal = {.may_be_refused = cases[i].may_be_refused};
@@ -231,11 +226,10 @@ static void test_periodic__only_a_real_failure_of_a_proposal_counts(void **state
     job_close(&owner);
 }
 
-static void test_periodic__a_job_fails_until_the_same_step_succeeds(void **state)
+static void test_periodic__a_job_fails_until_the_same_step_succeeds(void **)
 {
     struct owner owner;
 
-    (void)state;
     job_open(&owner, JOB_COLLECTION);
     periodic_record(&owner.job, "expire", "no room");
     assert_int_equal(health_after(JOB_COLLECTION, 0).state, JOB_OK);
@@ -264,12 +258,11 @@ static void test_periodic__a_job_fails_until_the_same_step_succeeds(void **state
     job_close(&owner);
 }
 
-static void test_periodic__an_idle_job_succeeds_and_endless_work_is_stuck(void **state)
+static void test_periodic__an_idle_job_succeeds_and_endless_work_is_stuck(void **)
 {
     uint64_t late_ms = job_kinds[JOB_HISTORY].work_ms + 1;
     struct owner owner;
 
-    (void)state;
     job_open(&owner, JOB_HISTORY);
     log_status.role = ROLE_FOLLOWER;
     job_tick(&owner);
@@ -286,11 +279,10 @@ static void test_periodic__an_idle_job_succeeds_and_endless_work_is_stuck(void *
     job_close(&owner);
 }
 
-static void test_periodic__leading_needs_a_quorum_and_ends_with_a_stop(void **state)
+static void test_periodic__leading_needs_a_quorum_and_ends_with_a_stop(void **)
 {
     struct owner owner;
 
-    (void)state;
     job_open(&owner, JOB_EXCEPTIONS);
     assert_true(periodic_leads(&owner.job));
     self.is_stopping = true;

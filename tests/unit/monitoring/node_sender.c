@@ -110,11 +110,10 @@ static void sending_piece(struct peer_request *request, struct bytes piece)
     buffer_append(&container_of(request, struct sent_body, request)->answer, piece);
 }
 
-static void sending_done(struct peer_request *request, enum error error, const struct reason *why)
+static void sending_done(struct peer_request *request, enum error error, const struct reason *)
 {
     struct sent_body *sending = container_of(request, struct sent_body, request);
 
-    (void)why;
     sending->error = error;
     sending->status = peer_status(request);
     snprintf(sending->note, sizeof sending->note, "%s", peer_answer_header(request, "x-note"));
@@ -183,14 +182,13 @@ static void exchange_with(struct other_side *side, struct sent_body *out)
     close(side->listener);
 }
 
-static void test_sender__uses_a_connection_again(void **state)
+static void test_sender__uses_a_connection_again(void **)
 {
     struct other_side side = {
         .answer = "HTTP/1.1 201 Created\r\nX-Note: kept\r\nContent-Length: 5\r\n\r\nthere",
         .requests = 3};
     struct sent_body sending;
 
-    (void)state;
     exchange_with(&side, &sending);
     assert_int_equal(sending.error, OK);
     assert_int_equal(sending.status, 201);
@@ -200,14 +198,13 @@ static void test_sender__uses_a_connection_again(void **state)
     buffer_release(&sending.answer);
 }
 
-static void test_sender__begins_again_when_an_idle_connection_ends(void **state)
+static void test_sender__begins_again_when_an_idle_connection_ends(void **)
 {
     struct other_side side = {.answer = "HTTP/1.1 201 Created\r\nContent-Length: 0\r\n\r\n",
                               .requests = 1,
                               .hangs_up = true};
     struct sent_body sending;
 
-    (void)state;
     exchange_with(&side, &sending);
     assert_int_equal(sending.error, OK);
     assert_int_equal(sending.status, 201);
@@ -215,7 +212,7 @@ static void test_sender__begins_again_when_an_idle_connection_ends(void **state)
     buffer_release(&sending.answer);
 }
 
-static void test_sender__sends_a_large_body_again_from_its_beginning(void **state)
+static void test_sender__sends_a_large_body_again_from_its_beginning(void **)
 {
     struct other_side side = {.answer = "HTTP/1.1 201 Created\r\nContent-Length: 0\r\n\r\n",
                               .requests = 1,
@@ -227,7 +224,6 @@ static void test_sender__sends_a_large_body_again_from_its_beginning(void **stat
                         ".invalid\r\nContent-Length: %u\r\n\r\n",
                         cluster.nodes[1].id, BODY_SIZE);
 
-    (void)state;
     side.after = (size_t)head + BODY_SIZE;
     exchange_with(&side, &sending);
     assert_int_equal(sending.error, OK);
@@ -236,20 +232,19 @@ static void test_sender__sends_a_large_body_again_from_its_beginning(void **stat
     buffer_release(&sending.answer);
 }
 
-static void test_sender__takes_an_answer_that_comes_early(void **state)
+static void test_sender__takes_an_answer_that_comes_early(void **)
 {
     struct other_side side = {
         .answer = "HTTP/1.1 507 Full\r\nContent-Length: 0\r\n\r\n", .after = 1, .requests = 1};
     struct sent_body sending;
 
-    (void)state;
     exchange_with(&side, &sending);
     assert_int_equal(sending.error, OK);
     assert_int_equal(sending.status, 507);
     buffer_release(&sending.answer);
 }
 
-static void test_sender__fails_when_the_answer_is_cut_or_strange(void **state)
+static void test_sender__fails_when_the_answer_is_cut_or_strange(void **)
 {
     static const char *const answers[] = {
         "",
@@ -259,7 +254,6 @@ static void test_sender__fails_when_the_answer_is_cut_or_strange(void **state)
         "HTTP/1.1 201 Created\r\nContent-Length: -1\r\n\r\n",
         "HTTP/1.1 201 Created\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n"};
 
-    (void)state;
     for (size_t i = 0; i < sizeof answers / sizeof answers[0]; i++) {
         struct other_side side = {.answer = answers[i], .requests = 1};
         struct sent_body sending;
@@ -270,11 +264,10 @@ static void test_sender__fails_when_the_answer_is_cut_or_strange(void **state)
     }
 }
 
-static void test_sender__says_that_nobody_is_there(void **state)
+static void test_sender__says_that_nobody_is_there(void **)
 {
     struct sent_body sending;
 
-    (void)state;
     node_stop(&cluster.nodes[1]);
     send_all(2, NULL, &sending);
     assert_int_equal(sending.error, ERROR_UNAVAILABLE);

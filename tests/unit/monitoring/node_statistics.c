@@ -30,13 +30,12 @@ static uint64_t pulls_of(struct catalog_fixture *fixture, const char *repository
     return n;
 }
 
-static void test_pulls__follow_their_repository(void **state)
+static void test_pulls__follow_their_repository(void **)
 {
     struct catalog_fixture fixture = {};
     struct buffer command = fixture_command();
     struct command_id id;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(fixture_blob(&fixture, "old", "a"), OK);
     assert_int_equal(add(&fixture, STATISTIC_PULLS, "old", 1), ERROR_UNSUPPORTED);
@@ -57,13 +56,12 @@ static void test_pulls__follow_their_repository(void **state)
     fixture_end(&fixture);
 }
 
-static void test_periods__old_ones_go_and_a_level_lasts(void **state)
+static void test_periods__old_ones_go_and_a_level_lasts(void **)
 {
     struct catalog_fixture fixture = {};
     struct catalog_txn txn;
     uint64_t bytes = 0, hour;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_7);
     for (unsigned day = 0; day < 450; day++) {
@@ -109,7 +107,7 @@ static void add_many(void *data)
     atomic_store(&race->is_done, true);
 }
 
-static void test_tally__each_count_is_taken_once_under_its_name(void **state)
+static void test_tally__each_count_is_taken_once_under_its_name(void **)
 {
     static struct race race;
     static uint64_t taken[NAMES];
@@ -117,7 +115,6 @@ static void test_tally__each_count_is_taken_once_under_its_name(void **state)
     uv_thread_t thread;
     uint64_t name;
 
-    (void)state;
     race.tally = tally_open();
     assert_int_equal(uv_thread_create(&thread, add_many, &race), 0);
     for (bool is_done = false; !is_done;) {

@@ -122,11 +122,10 @@ static void answer(struct member_call *call, const struct model_log *log)
                              "last_index", (json_int_t)log->n);
 }
 
-static void test_survey__no_acknowledged_entry_within_reach_is_given_up(void **state)
+static void test_survey__no_acknowledged_entry_within_reach_is_given_up(void **)
 {
     unsigned n_refused = 0, n_passed = 0;
 
-    (void)state;
     for (unsigned round = 0; round < SEEDS_OF(20000u); round++) {
         struct member_call calls[N_LOGS] = {};
         const struct member_call *newer;
@@ -166,9 +165,8 @@ static void test_survey__no_acknowledged_entry_within_reach_is_given_up(void **s
     assert_true(n_refused > 1000 && n_passed > 1000);
 }
 
-static void test_survey__only_entries_before_the_index_count(void **state)
+static void test_survey__only_entries_before_the_index_count(void **)
 {
-    (void)state;
     for (unsigned round = 0; round < SEEDS_OF(20000u); round++) {
         struct model_log own, other;
         struct log_end own_end, other_end;
@@ -205,16 +203,15 @@ static struct member_call member(const char *name, const char *text)
     return call;
 }
 
-static void test_survey__a_state_of_unknown_term_is_not_behind_its_own_entries(void **state)
+static void test_survey__a_state_of_unknown_term_is_not_behind_its_own_entries(void **)
 {
     const struct log_end own = {.index = 90, .committed = 90};
 
-    (void)state;
     assert_false(survey_is_newer(&(struct log_end){3, 90, 0}, &own, 0));
     assert_true(survey_is_newer(&(struct log_end){3, 91, 0}, &own, 0));
 }
 
-static void test_survey__the_refusal_has_a_command_that_can_be_pasted(void **state)
+static void test_survey__the_refusal_has_a_command_that_can_be_pasted(void **)
 {
     static const struct {
         const char *answer, *command;
@@ -226,7 +223,6 @@ static void test_survey__the_refusal_has_a_command_that_can_be_pasted(void **sta
         {"{}", "--data-dir DIR` there", 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct member_call newer = member("node-3", cases[i].answer);
         struct reason text, why;
@@ -239,14 +235,13 @@ static void test_survey__the_refusal_has_a_command_that_can_be_pasted(void **sta
     }
 }
 
-static void test_survey__a_member_with_a_damaged_log_is_never_the_founder(void **state)
+static void test_survey__a_member_with_a_damaged_log_is_never_the_founder(void **)
 {
     struct member_call calls[] = {member("a", "{\"last_index\": 9, \"has_damaged_log\": true}"),
                                   member("b", "{\"last_index\": 8}"),
                                   member("c", "{\"last_index\": 9}")};
     struct reason why;
 
-    (void)state;
     assert_ptr_equal(survey_find_newest(calls, 3), &calls[2]);
     assert_int_equal(survey_check_ready(&calls[0], &calls[2], &why), OK);
     assert_ptr_equal(survey_find_newest(calls, 2), &calls[0]);
@@ -258,7 +253,7 @@ static void test_survey__a_member_with_a_damaged_log_is_never_the_founder(void *
     "{\"level\": " #level ", \"cluster_level\": " #level ", \"free_bytes\": " #free                \
     ", \"needed_bytes\": " #needed "}"
 
-static void test_survey__every_member_must_fit_the_state_of_the_founder(void **state)
+static void test_survey__every_member_must_fit_the_state_of_the_founder(void **)
 {
     static const struct {
         const char *member, *founder, *refusal;
@@ -274,7 +269,6 @@ static void test_survey__every_member_must_fit_the_state_of_the_founder(void **s
         {READY(9, 100, 100), "{}", NULL},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct member_call calls[] = {member("m", cases[i].member), member("f", cases[i].founder)};
         struct reason why = {""};
@@ -295,13 +289,12 @@ static void put(const char *directory, const char *part, const char *name, const
     assert_int_equal(durable_write(path, name, 0600, bytes_of_string(text), NULL), OK);
 }
 
-static void test_survey__needs_a_catalog_a_snapshot_and_two_segments(void **state)
+static void test_survey__needs_a_catalog_a_snapshot_and_two_segments(void **)
 {
     struct test_directory directory;
     struct survey_space space;
     struct reason why;
 
-    (void)state;
     test_directory_make(&directory);
     put(directory.path, "log", "segment-1", "123");
     put(directory.path, "log", "segment-2", "123");
@@ -318,7 +311,7 @@ static void test_survey__needs_a_catalog_a_snapshot_and_two_segments(void **stat
     test_directory_remove(&directory);
 }
 
-static void test_survey__the_last_change_by_a_client_decides_before_the_term(void **state)
+static void test_survey__the_last_change_by_a_client_decides_before_the_term(void **)
 {
     /* This member's log ends with entry 50 of term 5. A change of 0 is unknown. */
     static const struct {
@@ -332,7 +325,6 @@ static void test_survey__the_last_change_by_a_client_decides_before_the_term(voi
     };
     const struct log_end own = {.term = 5, .index = 50};
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct member_call calls[3] = {}; /* The third does not answer. */
         const struct member_call *found;

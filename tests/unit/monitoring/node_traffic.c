@@ -38,9 +38,8 @@ static struct request_facts facts(const struct log_origin *origin, unsigned stat
 
 /* --- kinds ------------------------------------------------------------------------------------ */
 
-static void test_kinds__what_clients_do_to_images(void **state)
+static void test_kinds__what_clients_do_to_images(void **)
 {
-    (void)state;
     assert_int_equal(kind_of("/v2/{name}/manifests/{reference}", HTTP_GET_), KIND_PULL_MANIFEST);
     assert_int_equal(kind_of("/mirror/{remote}/v2/{name}/manifests/{reference}", HTTP_GET_),
                      KIND_PULL_MANIFEST);
@@ -54,9 +53,8 @@ static void test_kinds__what_clients_do_to_images(void **state)
     assert_int_equal(kind_of("/v2/_catalog", HTTP_GET_), KIND_LIST);
 }
 
-static void test_kinds__everything_else(void **state)
+static void test_kinds__everything_else(void **)
 {
-    (void)state;
     assert_int_equal(kind_of("/v2/", HTTP_GET_), KIND_LOGIN);
     assert_int_equal(kind_of("/token", HTTP_POST_), KIND_LOGIN);
     assert_int_equal(kind_of("/api/v1/session", HTTP_GET_), KIND_LOGIN);
@@ -78,13 +76,12 @@ static void expect(const struct buffer *text, const char *line)
     }
 }
 
-static void test_counts__requests_show_by_kind_status_and_time(void **state)
+static void test_counts__requests_show_by_kind_status_and_time(void **)
 {
     struct traffic_counts *counts = traffic_counts_open();
     struct request_facts quick = facts(&log_origin_none, 200), slow = facts(&log_origin_none, 503);
     struct buffer text;
 
-    (void)state;
     slow.ms = 3600000;
     traffic_counts_request(counts, &quick);
     traffic_counts_request(counts, &quick);
@@ -117,7 +114,7 @@ static json_t *find(struct recent *recent, const char *id)
     return found;
 }
 
-static void test_recent__one_id_has_all_its_requests_in_order(void **state)
+static void test_recent__one_id_has_all_its_requests_in_order(void **)
 {
     const struct log_origin one = {.id = "one"}, two = {.id = "two"};
     struct request_facts first = facts(&one, 202), second = facts(&one, 503),
@@ -125,7 +122,6 @@ static void test_recent__one_id_has_all_its_requests_in_order(void **state)
     struct recent *recent = recent_open();
     json_t *found;
 
-    (void)state;
     second.ended_ms += 500;
     second.why = "no quorum";
     second.is_cut = true;
@@ -148,7 +144,7 @@ static void test_recent__one_id_has_all_its_requests_in_order(void **state)
     recent_close(recent);
 }
 
-static void test_recent__good_ones_do_not_push_out_failures(void **state)
+static void test_recent__good_ones_do_not_push_out_failures(void **)
 {
     const struct log_origin bad = {.id = "bad"}, good = {.id = "good"}, last = {.id = "last"};
     struct request_facts failed = facts(&bad, 500), fine = facts(&good, 200),
@@ -156,7 +152,6 @@ static void test_recent__good_ones_do_not_push_out_failures(void **state)
     struct recent *recent = recent_open();
     json_t *found;
 
-    (void)state;
     recent_add(recent, &failed);
     recent_add(recent, &fine);
     for (unsigned i = 0; i < RECENT_MAX; i++) {
@@ -174,7 +169,7 @@ static void test_recent__good_ones_do_not_push_out_failures(void **state)
     recent_close(recent);
 }
 
-static void test_recent__long_and_broken_texts_are_cut(void **state)
+static void test_recent__long_and_broken_texts_are_cut(void **)
 {
     const struct log_origin origin = {.id = "long"};
     struct request_facts request = facts(&origin, 200);
@@ -183,7 +178,6 @@ static void test_recent__long_and_broken_texts_are_cut(void **state)
     json_t *found;
     const char *kept;
 
-    (void)state;
     for (size_t i = 0; i < sizeof path; i += 2) { /* An e with an accent is two bytes. */
         memcpy(path + i, "\xc3\xa9", 2);
     }
@@ -201,12 +195,11 @@ static void test_recent__long_and_broken_texts_are_cut(void **state)
 
 /* --- limits ----------------------------------------------------------------------------------- */
 
-static void test_pace__a_burst_then_the_rate(void **state)
+static void test_pace__a_burst_then_the_rate(void **)
 {
     struct pace *pace = calloc(1, sizeof *pace);
     unsigned taken = 0;
 
-    (void)state;
     assert_non_null(pace);
     while (pace_take(pace, 7, 5, 1000) == 0) {
         taken++;
@@ -219,11 +212,10 @@ static void test_pace__a_burst_then_the_rate(void **state)
     free(pace);
 }
 
-static void test_pace__more_clients_than_places(void **state)
+static void test_pace__more_clients_than_places(void **)
 {
     struct pace *pace = calloc(1, sizeof *pace);
 
-    (void)state;
     assert_non_null(pace);
     while (pace_take(pace, 1, 1, 1000) == 0) {
     }
@@ -234,7 +226,7 @@ static void test_pace__more_clients_than_places(void **state)
     free(pace);
 }
 
-static void test_limit__users_and_networks_are_counted_apart(void **state)
+static void test_limit__users_and_networks_are_counted_apart(void **)
 {
     static const uint8_t here[16] = {1}, there[16] = {2};
     struct traffic *traffic = traffic_open("node-1");
@@ -242,7 +234,6 @@ static void test_limit__users_and_networks_are_counted_apart(void **state)
     struct reason why;
     bool is_user;
 
-    (void)state;
     config_init(&config);
     assert_int_equal(traffic_use(traffic, &config, &why), OK);
     for (int i = 0; i < 1000; i++) {

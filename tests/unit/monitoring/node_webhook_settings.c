@@ -18,17 +18,15 @@
 
 static struct catalog_fixture fixture;
 
-static int begin(void **state)
+static int begin(void **)
 {
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_7);
     return 0;
 }
 
-static int end(void **state)
+static int end(void **)
 {
-    (void)state;
     fixture_end(&fixture);
     return 0;
 }
@@ -118,7 +116,7 @@ static struct backlog backlog_after(uint64_t position)
 
 /* --- settings --------------------------------------------------------------------------------- */
 
-static void test_url__only_scheme_and_host_are_shown(void **state)
+static void test_url__only_scheme_and_host_are_shown(void **)
 {
     static const char *const cases[][2] = {{"https://a.example", "https://a.example"},
                                            {"http://a:8080?x=/y@z", "http://a:8080"},
@@ -131,7 +129,6 @@ static void test_url__only_scheme_and_host_are_shown(void **state)
                                            {"https://[]", ""},
                                            {"ftp://a/", ""}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct buffer origin;
 
@@ -142,7 +139,7 @@ static void test_url__only_scheme_and_host_are_shown(void **state)
     }
 }
 
-static void test_put__refuses_what_could_not_be_sent(void **state)
+static void test_put__refuses_what_could_not_be_sent(void **)
 {
     const struct webhook_record *const wrong[] = {
         RECORD(.is_paused = true),
@@ -160,7 +157,6 @@ static void test_put__refuses_what_could_not_be_sent(void **state)
         RECORD(.url = SECRET_URL, .secret = HOOK, .secret_header = text_of("content-length")),
         &(struct webhook_record){.name = text_of("Hook"), .url = SECRET_URL}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
         assert_int_equal(put(wrong[i]), ERROR_INVALID);
         assert_null(strstr(fixture.result.why.text, "s3cret"));
@@ -169,9 +165,8 @@ static void test_put__refuses_what_could_not_be_sent(void **state)
     assert_int_equal(resend(0), ERROR_NOT_FOUND);
 }
 
-static void test_put__has_a_limit(void **state)
+static void test_put__has_a_limit(void **)
 {
-    (void)state;
     for (unsigned i = 1; i < WEBHOOKS_MAX; i++) {
         char name[16];
 
@@ -185,13 +180,12 @@ static void test_put__has_a_limit(void **state)
     assert_int_equal(put(RECORD(.url_secret = HOOK)), OK);
 }
 
-static void test_trail__has_each_change_and_no_secret(void **state)
+static void test_trail__has_each_change_and_no_secret(void **)
 {
     struct audit_record record;
     struct catalog_txn txn;
     struct buffer kinds;
 
-    (void)state;
     assert_int_equal(put(RECORD(.url = SECRET_URL)), OK);
     assert_int_equal(put(RECORD(.url = SECRET_URL)), OK);
     assert_int_equal(put(RECORD(.url = text_of("https://hooks.example/s3cret2"))), OK);
@@ -213,12 +207,11 @@ static void test_trail__has_each_change_and_no_secret(void **state)
 
 /* --- states ----------------------------------------------------------------------------------- */
 
-static void test_progress__only_goes_forward_and_leaves_no_trace(void **state)
+static void test_progress__only_goes_forward_and_leaves_no_trace(void **)
 {
     char error[WEBHOOK_ERROR_MAX + 2] = "";
     uint64_t start, last, settings, generation;
 
-    (void)state;
     push("dev/a", 2);
     start = read_number(event_log_last);
     assert_int_equal(put(RECORD(.url = SECRET_URL)), OK);
@@ -246,12 +239,11 @@ static void test_progress__only_goes_forward_and_leaves_no_trace(void **state)
     assert_true(stored().generation != generation && stored().error.size == 0);
 }
 
-static void test_resend__outdates_progress_and_skipped_events(void **state)
+static void test_resend__outdates_progress_and_skipped_events(void **)
 {
     struct webhook_state news = {.n_skipped = 1};
     uint64_t start;
 
-    (void)state;
     assert_int_equal(put(RECORD(.url = SECRET_URL)), OK);
     start = stored().position;
     news.generation = stored().generation;
@@ -271,11 +263,10 @@ static void test_resend__outdates_progress_and_skipped_events(void **state)
     assert_int_equal(stored().n_skipped, 2);
 }
 
-static void test_commands__survive_damage(void **state)
+static void test_commands__survive_damage(void **)
 {
     struct fuzz fuzz;
 
-    (void)state;
     fuzz_init(&fuzz, 46);
     assert_int_equal(put(RECORD(.url = SECRET_URL)), OK);
     for (unsigned i = 0; i < 600; i++) {
@@ -300,9 +291,8 @@ static void test_commands__survive_damage(void **state)
     fuzz_release(&fuzz);
 }
 
-static void test_put__json_waits_until_all_members_know_it(void **state)
+static void test_put__json_waits_until_all_members_know_it(void **)
 {
-    (void)state;
     fixture_set_level(&fixture, LEVEL_10);
     assert_int_equal(put(RECORD(.url = SECRET_URL, .format = WEBHOOK_JSON)), ERROR_INVALID);
     fixture_set_level(&fixture, LEVEL_11);
@@ -311,11 +301,10 @@ static void test_put__json_waits_until_all_members_know_it(void **state)
 
 /* --- backlogs --------------------------------------------------------------------------------- */
 
-static void test_backlog__counts_what_the_webhook_wants(void **state)
+static void test_backlog__counts_what_the_webhook_wants(void **)
 {
     uint64_t start;
 
-    (void)state;
     assert_int_equal(put(RECORD(.url = SECRET_URL)), OK);
     start = read_number(event_log_last);
     assert_int_equal(backlog_after(start).waiting + backlog_after(start).oldest_ms, 0);
@@ -332,9 +321,8 @@ static void test_backlog__counts_what_the_webhook_wants(void **state)
     assert_false(backlog_after(start).is_partial);
 }
 
-static void test_backlog__of_many_events_is_partial(void **state)
+static void test_backlog__of_many_events_is_partial(void **)
 {
-    (void)state;
     for (unsigned i = 0; i <= BACKLOG_WORK_MAX; i++) {
         assert_int_equal(put(RECORD(.url = SECRET_URL, .is_paused = i % 2 == 0)), OK);
     }

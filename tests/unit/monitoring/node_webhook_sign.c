@@ -11,16 +11,14 @@
 
 static struct test_directory scratch;
 
-static int make_room(void **state)
+static int make_room(void **)
 {
-    (void)state;
     test_directory_make(&scratch);
     return 0;
 }
 
-static int remove_room(void **state)
+static int remove_room(void **)
 {
-    (void)state;
     test_directory_remove(&scratch);
     return 0;
 }
@@ -56,9 +54,8 @@ static void assert_signs(const char *content, const char *wanted)
     webhook_secret_release(&secret);
 }
 
-static void test_webhook_sign__as_the_libraries_read_secrets(void **state)
+static void test_webhook_sign__as_the_libraries_read_secrets(void **)
 {
-    (void)state;
     assert_signs("whsec_" TEXT, DECODED);
     assert_signs("whsec_" TEXT "==\n", DECODED);
     /* Whoever uses the text itself as the key is served as well. */
@@ -66,16 +63,15 @@ static void test_webhook_sign__as_the_libraries_read_secrets(void **state)
     assert_signs("a secret, as it stands", PLAIN);
 }
 
-static void test_webhook_sign__as_people_save_secrets(void **state)
+static void test_webhook_sign__as_people_save_secrets(void **)
 {
-    (void)state;
     assert_signs("\xef\xbb\xbfwhsec_" TEXT "\r\n", DECODED);
     assert_signs("\"whsec_" TEXT "\" \n", DECODED);
     assert_signs(TEXT "\r\n\r\n", RAW " " DECODED);
     assert_signs("a secret, as it stands\r\n", PLAIN);
 }
 
-static void test_webhook_sign__says_what_is_wrong_with_a_secret(void **state)
+static void test_webhook_sign__says_what_is_wrong_with_a_secret(void **)
 {
     static const struct {
         struct bytes content;
@@ -87,7 +83,6 @@ static void test_webhook_sign__says_what_is_wrong_with_a_secret(void **state)
                  {BYTES_LITERAL("whsec_a secret"), "base64"}};
     struct webhook_secret secret;
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct reason why = {""};
 

@@ -121,7 +121,7 @@ static struct buffer group_command(struct catalog_fixture *fixture, unsigned n, 
     return command;
 }
 
-static void test_users__before_and_after_without_secrets(void **state)
+static void test_users__before_and_after_without_secrets(void **)
 {
     static const char other[] = "ABCDEFGH0123456789ABCDEFGH012345";
     struct catalog_fixture fixture;
@@ -129,7 +129,6 @@ static void test_users__before_and_after_without_secrets(void **state)
     struct command_id id;
     uint64_t n;
 
-    (void)state;
     begin(&fixture, LEVEL_3);
     command = user_command(&fixture, "root", "**", ACTION_ADMIN, SECRET);
     expect(&fixture, &command, "user.added root admin 192.0.2.7  -> {\"grants\":[\"admin:**\"]}");
@@ -160,7 +159,7 @@ static void test_users__before_and_after_without_secrets(void **state)
     end(&fixture);
 }
 
-static void test_groups__long_lists_show_what_differs(void **state)
+static void test_groups__long_lists_show_what_differs(void **)
 {
     struct catalog_fixture fixture;
     struct buffer command;
@@ -168,7 +167,6 @@ static void test_groups__long_lists_show_what_differs(void **state)
     struct entry entry;
     char name[16];
 
-    (void)state;
     begin(&fixture, LEVEL_3);
     for (unsigned i = 0; i < 300; i++) {
         snprintf(name, sizeof name, "u%05u", i);
@@ -201,7 +199,7 @@ static void test_groups__long_lists_show_what_differs(void **state)
     end(&fixture);
 }
 
-static void test_settings__pushes_are_no_changes_of_quotas(void **state)
+static void test_settings__pushes_are_no_changes_of_quotas(void **)
 {
     const struct quota quota = {.max_bytes = 1000, .max_tags = QUOTA_NONE};
     const struct replication_setting copies = {2, 1};
@@ -211,7 +209,6 @@ static void test_settings__pushes_are_no_changes_of_quotas(void **state)
     struct command_id id;
     uint64_t n;
 
-    (void)state;
     begin(&fixture, LEVEL_3);
     command = fixture_command();
     id = fixture_id(&fixture);
@@ -243,7 +240,7 @@ static void test_settings__pushes_are_no_changes_of_quotas(void **state)
     end(&fixture);
 }
 
-static void test_members__tokens_and_keys_have_no_secrets(void **state)
+static void test_members__tokens_and_keys_have_no_secrets(void **)
 {
     struct member_record member = {.id = 7,
                                    .name = text_of("node-7"),
@@ -255,7 +252,6 @@ static void test_members__tokens_and_keys_have_no_secrets(void **state)
     struct command_id id;
     uint64_t n;
 
-    (void)state;
     begin(&fixture, LEVEL_3);
     command = fixture_command();
     id = fixture_id(&fixture);
@@ -288,7 +284,7 @@ static void test_members__tokens_and_keys_have_no_secrets(void **state)
     end(&fixture);
 }
 
-static void test_content__each_deletion_is_told(void **state)
+static void test_content__each_deletion_is_told(void **)
 {
     const struct collection_setting lease = {1000};
     struct catalog_fixture fixture;
@@ -298,7 +294,6 @@ static void test_content__each_deletion_is_told(void **state)
     struct digest digest;
     uint64_t n;
 
-    (void)state;
     begin(&fixture, LEVEL_3);
     command = fixture_command();
     id = fixture_id(&fixture);
@@ -332,7 +327,7 @@ static void test_content__each_deletion_is_told(void **state)
 }
 
 /* The command writes all mappings of the group anew. */
-static void test_groups__only_new_mappings_are_told(void **state)
+static void test_groups__only_new_mappings_are_told(void **)
 {
     const struct identity_provider source = {
         .name = text_of("corp"), .kind = PROVIDER_DIRECTORY, .settings = text_of("{}")};
@@ -344,7 +339,6 @@ static void test_groups__only_new_mappings_are_told(void **state)
     struct buffer command;
     struct command_id id;
 
-    (void)state;
     begin(&fixture, LEVEL_4);
     command = fixture_command();
     id = fixture_id(&fixture);
@@ -376,7 +370,7 @@ static struct buffer lease_command(struct catalog_fixture *fixture, const struct
     return command;
 }
 
-static void test_leases__only_what_ends_them_is_told(void **state)
+static void test_leases__only_what_ends_them_is_told(void **)
 {
     struct catalog_fixture fixture;
     char text[DIGEST_TEXT_MAX], expected[512], until[CLOCK_TEXT_MAX];
@@ -384,7 +378,6 @@ static void test_leases__only_what_ends_them_is_told(void **state)
     struct digest digest;
     uint64_t soon_ms, n;
 
-    (void)state;
     begin(&fixture, LEVEL_4);
     digest = fixture_image(&fixture, "dev/web", "image", "1.0");
     digest_format(&digest, text);
@@ -412,14 +405,13 @@ static void test_leases__only_what_ends_them_is_told(void **state)
 }
 
 /* Members of LEVEL_3 write no record of a lease: a newer one must not, either. */
-static void test_leases__not_below_their_level(void **state)
+static void test_leases__not_below_their_level(void **)
 {
     struct catalog_fixture fixture;
     struct buffer command;
     struct digest digest;
     uint64_t n;
 
-    (void)state;
     begin(&fixture, LEVEL_3);
     digest = fixture_image(&fixture, "dev/web", "image", "1.0");
     command = lease_command(&fixture, &digest, 0, false);
@@ -431,12 +423,11 @@ static void test_leases__not_below_their_level(void **state)
     end(&fixture);
 }
 
-static void test_audit__below_the_level_nothing_is_new(void **state)
+static void test_audit__below_the_level_nothing_is_new(void **)
 {
     struct catalog_fixture fixture;
     struct buffer command;
 
-    (void)state;
     begin(&fixture, LEVEL_3 - 1);
     command = user_command(&fixture, "ann", "dev/web", ACTION_PULL, SECRET);
     assert_int_equal(fixture_apply(&fixture, &command), OK);
@@ -444,13 +435,12 @@ static void test_audit__below_the_level_nothing_is_new(void **state)
     end(&fixture);
 }
 
-static void test_audit__records_are_found_by_time(void **state)
+static void test_audit__records_are_found_by_time(void **)
 {
     struct catalog_fixture fixture;
     struct catalog_txn txn;
     uint64_t first_ms;
 
-    (void)state;
     begin(&fixture, LEVEL_3);
     first_ms = fixture.time_ms + 10;
     for (unsigned i = 0; i < 10; i++) { /* Ten milliseconds apart. */
@@ -469,7 +459,7 @@ static void test_audit__records_are_found_by_time(void **state)
 }
 
 /* What people decide about remotes is told, and what goes to make room in one record. */
-static void test_remotes__content_comes_and_goes_in_silence(void **state)
+static void test_remotes__content_comes_and_goes_in_silence(void **)
 {
     struct eviction image = {.name_size = strlen("hub/web"), .pulled_ms = UINT64_MAX};
     struct catalog_fixture fixture;
@@ -477,7 +467,6 @@ static void test_remotes__content_comes_and_goes_in_silence(void **state)
     struct command_id id;
     uint64_t n;
 
-    (void)state;
     begin(&fixture, LEVEL_5);
     command = fixture_command();
     id = fixture_id(&fixture);

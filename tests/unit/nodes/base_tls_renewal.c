@@ -92,12 +92,11 @@ static void assert_meet(struct tls_context *one, struct tls_context *other, bool
     }
 }
 
-static void test_renewal__a_node_that_missed_it_meets_the_others(void **state)
+static void test_renewal__a_node_that_missed_it_meets_the_others(void **)
 {
     struct generations made;
     struct tls_context *away, *once, *twice, *strict;
 
-    (void)state;
     generations_make(&made);
     away = node(&made, TLS_PEER, 1, 0, 0);   /* Knows the first CA alone. */
     once = node(&made, TLS_PEER, 2, 1, 0);   /* Was away for the second change. */
@@ -116,14 +115,13 @@ static void test_renewal__a_node_that_missed_it_meets_the_others(void **state)
     generations_release(&made);
 }
 
-static void test_renewal__a_token_of_before_still_leads_in(void **state)
+static void test_renewal__a_token_of_before_still_leads_in(void **)
 {
     struct tls_expected expected = {.cluster = CLUSTER, .is_pinned = true};
     struct tls_context *joining, *server;
     struct generations made;
     struct pair pair;
 
-    (void)state;
     generations_make(&made);
     joining = node(&made, TLS_PEER, 9, 0, 0);
     SSL_CTX_free(joining->ssl); /* As libcurl makes it: see base_tls.c. */
@@ -144,14 +142,13 @@ static void test_renewal__a_token_of_before_still_leads_in(void **state)
     generations_release(&made);
 }
 
-static void test_renewal__time_passes_by_the_clusters_clock(void **state)
+static void test_renewal__time_passes_by_the_clusters_clock(void **)
 {
     uint64_t now_ms = clock_wall_ms();
     struct tls_context *one, *two, *fresh;
     struct generations made;
     struct pair pair;
 
-    (void)state;
     generations_make(&made);
     one = node(&made, TLS_PEER, 1, 0, 0);
     two = node(&made, TLS_PEER, 2, 0, 0);
@@ -180,13 +177,12 @@ static void test_renewal__time_passes_by_the_clusters_clock(void **state)
     generations_release(&made);
 }
 
-static void test_renewal__an_open_session_goes_on(void **state)
+static void test_renewal__an_open_session_goes_on(void **)
 {
     struct tls_context *one, *two;
     struct generations made;
     struct pair pair;
 
-    (void)state;
     generations_make(&made);
     one = node(&made, TLS_PEER, 1, 0, 0);
     two = node(&made, TLS_PEER, 2, 0, 0);
@@ -205,14 +201,13 @@ static void test_renewal__an_open_session_goes_on(void **state)
     generations_release(&made);
 }
 
-static void test_period__says_how_much_is_left(void **state)
+static void test_period__says_how_much_is_left(void **)
 {
     static const struct tls_period period = {1000, 2000};
     struct generations made;
     struct tls_period read;
     uint64_t now_ms = clock_wall_ms();
 
-    (void)state;
     assert_false(tls_period_has_begun(&period, 999999));
     assert_true(tls_period_has_begun(&period, 1000000));
     assert_false(tls_period_has_ended(&period, 2000000));
@@ -237,14 +232,13 @@ static void test_period__says_how_much_is_left(void **state)
     generations_release(&made);
 }
 
-static void test_check_identity__takes_any_of_the_cas(void **state)
+static void test_check_identity__takes_any_of_the_cas(void **)
 {
     struct test_identity identity;
     struct generations made;
     struct buffer cas;
     uint8_t sha256[32];
 
-    (void)state;
     generations_make(&made);
     test_identity_make(&identity, &made.cas[0], CLUSTER, 1);
     buffer_init(&cas, 65536);
@@ -283,12 +277,11 @@ static bool is_accepted(struct bytes key, const struct test_ca *trusted, struct 
     return is_signed;
 }
 
-static void test_signature__counts_only_along_unbroken_bridges(void **state)
+static void test_signature__counts_only_along_unbroken_bridges(void **)
 {
     struct test_identity member;
     struct generations made;
 
-    (void)state;
     generations_make(&made);
     for (int trusted = 0; trusted < 3; trusted++) {
         for (int signer = 0; signer < 3; signer++) {

@@ -48,11 +48,10 @@ static void check_fate(const struct resident *resident, enum resident_fate fate)
 
 /* In every state and with all options, a join succeeds without a change only for a confirmed
  * member, and gives up data only if an option says so. */
-static void test_join__loses_nothing_and_ignores_nothing(void **state)
+static void test_join__loses_nothing_and_ignores_nothing(void **)
 {
     size_t n_accepted = 0;
 
-    (void)state;
     for (enum data_kind data = DATA_EMPTY; data <= DATA_STRANDED; data++) {
         for (unsigned bits = 0; bits < 128; bits++) {
             const struct resident resident = resident_of(data, bits);
@@ -75,7 +74,7 @@ static void test_join__loses_nothing_and_ignores_nothing(void **state)
 }
 
 /* No refusal may lead to the loss of a node, unless the other cluster has proved its descent. */
-static void test_join__tells_a_stranger_how_to_keep_its_data(void **state)
+static void test_join__tells_a_stranger_how_to_keep_its_data(void **)
 {
     static const struct {
         bool is_alone, has_successor;
@@ -87,7 +86,6 @@ static void test_join__tells_a_stranger_how_to_keep_its_data(void **state)
         {true, true, "--keep-content", "init"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct resident resident = resident_of(DATA_MEMBER, 0);
         enum resident_fate fate;

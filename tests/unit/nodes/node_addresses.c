@@ -49,11 +49,10 @@ static void expect(const struct fixture *fixture, const char *raft, const char *
     assert_string_equal(fixture->identity.data_listen, data_listen);
 }
 
-static void test_addresses__of_a_new_node(void **state)
+static void test_addresses__of_a_new_node(void **)
 {
     struct fixture fixture;
 
-    (void)state;
     made(&fixture, "", "", "");
     expect(&fixture, "127.0.0.1:5100", "127.0.0.1:5200", "127.0.0.1:5100", "127.0.0.1:5200");
     assert_string_equal(fixture.identity.client_address, "127.0.0.1:5000");
@@ -62,11 +61,10 @@ static void test_addresses__of_a_new_node(void **state)
     assert_string_equal(fixture.identity.client_address, "node-1.example:5000");
 }
 
-static void test_addresses__a_listener_that_changed_is_a_move(void **state)
+static void test_addresses__a_listener_that_changed_is_a_move(void **)
 {
     struct fixture fixture;
 
-    (void)state;
     made(&fixture, "", "10.0.0.3:5100", "10.0.0.3:5200");
     assert_false(starts(&fixture, "", "", ""));
     assert_false(starts(&fixture, "", "10.0.0.3:5100", "10.0.0.3:5200"));
@@ -79,11 +77,10 @@ static void test_addresses__a_listener_that_changed_is_a_move(void **state)
     expect(&fixture, "10.0.0.33:5100", "10.0.0.33:5200", "0.0.0.0:5100", "127.0.0.1:5200");
 }
 
-static void test_addresses__the_name_wins_over_the_listener(void **state)
+static void test_addresses__the_name_wins_over_the_listener(void **)
 {
     struct fixture fixture;
 
-    (void)state;
     made(&fixture, "", "10.0.0.3:5100", "10.0.0.3:5200");
     assert_true(starts(&fixture, "node-3", "0.0.0.0:5100", "0.0.0.0:5200"));
     expect(&fixture, "node-3:5100", "node-3:5200", "0.0.0.0:5100", "0.0.0.0:5200");
@@ -96,11 +93,10 @@ static void test_addresses__the_name_wins_over_the_listener(void **state)
     expect(&fixture, "[2001:db8::3]:5100", "[2001:db8::3]:5200", "0.0.0.0:5100", "0.0.0.0:5200");
 }
 
-static void test_addresses__listeners_follow_a_new_address(void **state)
+static void test_addresses__listeners_follow_a_new_address(void **)
 {
     struct fixture fixture;
 
-    (void)state;
     made(&fixture, "", "10.0.0.3:7100", "10.0.0.3:7200");
     assert_false(starts(&fixture, "10.0.0.3", "", ""));
     assert_true(starts(&fixture, "node-3", "", "10.0.0.3:7200"));
@@ -115,11 +111,10 @@ static void test_addresses__listeners_follow_a_new_address(void **state)
 
 /* Its file does not say where it listened: a listener with an address of its own may always have
  * been so. */
-static void test_addresses__of_a_node_from_an_earlier_version(void **state)
+static void test_addresses__of_a_node_from_an_earlier_version(void **)
 {
     struct fixture fixture;
 
-    (void)state;
     made(&fixture, "", "192.0.2.1:5100", "192.0.2.1:5200");
     fixture.identity.raft_listen[0] = fixture.identity.data_listen[0] = '\0';
     assert_true(starts(&fixture, "", "10.88.0.2:5100", "10.88.0.2:5200"));
@@ -133,7 +128,7 @@ static void test_addresses__of_a_node_from_an_earlier_version(void **state)
 #define OLD_MARKER ", \"listens_at_address\": true"
 #define LOOPBACK   "127.0.0.1:5000"
 
-static void test_addresses__the_listener_for_clients_is_recalled(void **state)
+static void test_addresses__the_listener_for_clients_is_recalled(void **)
 {
     static const struct {
         const char *stored, *file, *key, *value, *listen, *advertise;
@@ -152,7 +147,6 @@ static void test_addresses__the_listener_for_clients_is_recalled(void **state)
     char directory[] = "/tmp/caisson-addresses.XXXXXX", path[64];
     struct config config;
 
-    (void)state;
     assert_non_null(mkdtemp(directory));
     snprintf(path, sizeof path, "%s/" IDENTITY_FILE, directory);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -177,11 +171,10 @@ static void test_addresses__the_listener_for_clients_is_recalled(void **state)
     assert_int_equal(unlink(path) | rmdir(directory), 0);
 }
 
-static void test_addresses__only_a_named_listener_is_remembered(void **state)
+static void test_addresses__only_a_named_listener_is_remembered(void **)
 {
     struct fixture fixture;
 
-    (void)state;
     made(&fixture, "", "", "");
     assert_string_equal(fixture.identity.listen, "");
     assert_int_equal(config_set(&fixture.config, "listen", "0.0.0.0:6000", NULL), OK);

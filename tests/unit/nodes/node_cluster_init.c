@@ -22,11 +22,9 @@ struct fixture {
     struct reason why;
 };
 
-static int remove_entry(const char *path, const struct stat *status, int flag, struct FTW *walk)
+static int remove_entry(const char *path, const struct stat *, int flag, struct FTW *)
 {
-    (void)status;
     (void)flag;
-    (void)walk;
     return remove(path);
 }
 
@@ -295,7 +293,7 @@ static void test_start__refuses_what_it_was_not_told_to_make(void **state)
     cluster_files_release(&files);
 }
 
-static void test_join_token__only_the_exact_form_is_taken(void **state)
+static void test_join_token__only_the_exact_form_is_taken(void **)
 {
     struct join_token token = {.cluster = "0123456789abcdef0123456789abcdef",
                                .secret = "fedcba9876543210fedcba9876543210"};
@@ -303,7 +301,6 @@ static void test_join_token__only_the_exact_form_is_taken(void **state)
     struct join_token parsed;
     struct reason why;
 
-    (void)state;
     memset(token.ca_sha256, 0xa5, sizeof token.ca_sha256);
     join_token_format(&token, text);
     assert_int_equal(join_token_parse(text, &parsed, &why), OK);

@@ -36,11 +36,10 @@ static bool give_up(const char *directory)
            damaged_member_finish(directory, NULL) == OK && !damaged_member_is_marked(directory);
 }
 
-static void test_given_up__old_files_go_aside(void **state)
+static void test_given_up__old_files_go_aside(void **)
 {
     struct test_directory directory;
 
-    (void)state;
     test_directory_make(&directory);
     assert_true(put(directory.path, "log", "vote") && put(directory.path, "blobs", "b"));
     assert_true(give_up(directory.path));
@@ -79,13 +78,12 @@ static int give_up_in_namespace(const char *directory)
 }
 
 /* The cluster has taken the new member by then: a failure would cost a token at each start. */
-static void test_given_up__a_log_on_a_mount_of_its_own_is_copied_and_emptied(void **state)
+static void test_given_up__a_log_on_a_mount_of_its_own_is_copied_and_emptied(void **)
 {
     struct test_directory directory;
     pid_t child;
     int status;
 
-    (void)state;
     test_directory_make(&directory);
     child = fork();
     assert_true(child >= 0);

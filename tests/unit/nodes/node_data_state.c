@@ -36,14 +36,13 @@ static enum data_kind state_of(const char *directory)
 }
 
 /* Each is stored on top of the less serious ones. */
-static void test_data_state__names_the_most_serious_exclusion(void **state)
+static void test_data_state__names_the_most_serious_exclusion(void **)
 {
     static const enum data_kind states[EXCLUSION_N] = {
         DATA_MEMBER,   DATA_CONTRADICTED, DATA_DELETED,  DATA_CLONED,
         DATA_REVERTED, DATA_DAMAGED,      DATA_SHUT_OUT, DATA_STRANDED};
     struct test_directory directory;
 
-    (void)state;
     test_directory_make(&directory);
     make_member(directory.path);
     assert_int_equal(exclusion_store(directory.path, EXCLUSION_SHUT_OUT, NULL, NULL), OK);
@@ -80,13 +79,12 @@ static void store_notice(const char *directory, const char *from)
 }
 
 /* A damaged notice may be about this cluster, whose members must not serve again. */
-static void test_data_state__a_notice_fences_unless_it_is_about_another_cluster(void **state)
+static void test_data_state__a_notice_fences_unless_it_is_about_another_cluster(void **)
 {
     static const char *const damaged[] = {"", "{\"text\": \"{\\\"fro", "{\"text\": \"{}\"}"};
     struct test_directory directory;
     struct data_state data_state;
 
-    (void)state;
     test_directory_make(&directory);
     make_member(directory.path);
     store_notice(directory.path, "0123456789abcdef0123456789abcdef");
@@ -104,13 +102,12 @@ static void test_data_state__a_notice_fences_unless_it_is_about_another_cluster(
     test_directory_remove(&directory);
 }
 
-static void test_data_state__a_long_finding_does_not_cut_the_command(void **state)
+static void test_data_state__a_long_finding_does_not_cut_the_command(void **)
 {
     struct data_state data_state = {.directory = "/srv/it's here"};
     char finding[sizeof data_state.finding.text];
     struct reason advice, why;
 
-    (void)state;
     memset(finding, 'x', sizeof finding - 1);
     finding[sizeof finding - 1] = '\0';
     data_state_exclude(&data_state, EXCLUSION_REVERTED, finding);
@@ -120,7 +117,7 @@ static void test_data_state__a_long_finding_does_not_cut_the_command(void **stat
     assert_non_null(strstr(why.text, advice.text));
 }
 
-static void test_mounts__only_a_missing_disk_of_the_directory_counts(void **state)
+static void test_mounts__only_a_missing_disk_of_the_directory_counts(void **)
 {
     static const struct {
         const char *wanted, *mounted, *lacking;
@@ -139,7 +136,6 @@ static void test_mounts__only_a_missing_disk_of_the_directory_counts(void **stat
     const struct mount_table_files files = {wanted, mounted};
     struct test_directory directory;
 
-    (void)state;
     test_directory_make(&directory);
     data_path_join(directory.path, "wanted", wanted);
     data_path_join(directory.path, "mounted", mounted);

@@ -101,11 +101,10 @@ static void expect(struct catalog_fixture *fixture, size_t n_open, bool is_targe
     catalog_read_end(&txn);
 }
 
-static void test_old_nodes__an_unknown_report_is_awaited_and_a_late_one_warns_again(void **state)
+static void test_old_nodes__an_unknown_report_is_awaited_and_a_late_one_warns_again(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     take_over(&fixture, LEVEL_8);
     assert_int_not_equal(report(&fixture, node_of(2, OLD_NODE_SILENT, 0, 0, "")), OK);
     fixture_end(&fixture);
@@ -124,7 +123,7 @@ static void test_old_nodes__an_unknown_report_is_awaited_and_a_late_one_warns_ag
     fixture_end(&fixture);
 }
 
-static void test_old_nodes__forgetting_one_ends_only_what_it_covers(void **state)
+static void test_old_nodes__forgetting_one_ends_only_what_it_covers(void **)
 {
     const struct {
         struct old_node other;
@@ -142,7 +141,6 @@ static void test_old_nodes__forgetting_one_ends_only_what_it_covers(void **state
     struct catalog_fixture fixture;
     size_t n_open = 0;
 
-    (void)state;
     named.committed = 80;
     take_over(&fixture, LEVEL_9);
     assert_int_equal(report(&fixture, named), OK);
@@ -167,13 +165,12 @@ static void test_old_nodes__forgetting_one_ends_only_what_it_covers(void **state
     fixture_end(&fixture);
 }
 
-static void test_old_nodes__a_summary_is_bounded_and_has_every_action(void **state)
+static void test_old_nodes__a_summary_is_bounded_and_has_every_action(void **)
 {
     json_t *audit = json_array(), *tags = json_array(), *parsed, *whole;
     struct buffer summary;
     struct old_node node;
 
-    (void)state;
     for (int i = 0; i < 2000; i++) {
         json_array_append_new(audit, json_pack("{s:s}", "action", "promotion.committed"));
         json_array_append_new(tags, json_pack("{s:o}", "tag", json_sprintf("%0100d", i)));

@@ -87,11 +87,10 @@ static void push_everywhere(unsigned round)
     }
 }
 
-static void test_peers__go_on_while_tls_identity_are_renewed(void **state)
+static void test_peers__go_on_while_tls_identity_are_renewed(void **)
 {
     struct next_ca next;
 
-    (void)state;
     buffer_init(&next.certificate, PEM_SIZE);
     buffer_init(&next.key, PEM_SIZE);
     buffer_init(&next.bridge, PEM_SIZE);

@@ -82,11 +82,10 @@ static void assert_recovered(const char *directory)
     assert_false(is_there(directory, "quarantine/member/x"));
 }
 
-static void test_recovery__the_new_member_takes_the_place_of_the_old(void **state)
+static void test_recovery__the_new_member_takes_the_place_of_the_old(void **)
 {
     struct test_directory directory;
 
-    (void)state;
     test_directory_make(&directory);
     make(directory.path);
     assert_false(recovery_is_interrupted(directory.path));
@@ -98,12 +97,11 @@ static void test_recovery__the_new_member_takes_the_place_of_the_old(void **stat
 }
 
 /* log/ is on another disk, and stays there. */
-static void test_recovery__a_part_that_is_elsewhere_gets_new_content(void **state)
+static void test_recovery__a_part_that_is_elsewhere_gets_new_content(void **)
 {
     struct test_directory directory, elsewhere;
     char path[160];
 
-    (void)state;
     test_directory_make(&directory);
     test_directory_make(&elsewhere);
     make(directory.path);
@@ -135,9 +133,8 @@ static void move(const char *directory, const char *from, const char *to)
 }
 
 /* As after a crash between any two steps; meanwhile nobody takes the directory for an empty one. */
-static void test_recovery__goes_on_where_it_was_interrupted(void **state)
+static void test_recovery__goes_on_where_it_was_interrupted(void **)
 {
-    (void)state;
     for (int step = 0; step < 4; step++) {
         struct data_state found;
         struct test_directory directory;
@@ -164,12 +161,11 @@ static void test_recovery__goes_on_where_it_was_interrupted(void **state)
     }
 }
 
-static void test_recovery__one_that_never_got_far_changes_nothing(void **state)
+static void test_recovery__one_that_never_got_far_changes_nothing(void **)
 {
     struct data_state found;
     struct test_directory directory;
 
-    (void)state;
     test_directory_make(&directory);
     make(directory.path);
     data_state_read(directory.path, &found);
@@ -189,7 +185,7 @@ static enum error recover(const char *directory, struct reason *why)
     return error;
 }
 
-static void test_recovery__says_what_cannot_be_recovered(void **state)
+static void test_recovery__says_what_cannot_be_recovered(void **)
 {
     struct cluster_init init = {.admin_password = "a long password"};
     struct node_identity *identity = &init.files.identity;
@@ -197,7 +193,6 @@ static void test_recovery__says_what_cannot_be_recovered(void **state)
     struct reason why = {""};
     char path[160];
 
-    (void)state;
     test_directory_make(&directory);
     path_of(directory.path, "nothing", path);
     assert_int_equal(recover(path, &why), ERROR_NOT_FOUND);

@@ -28,11 +28,9 @@ struct fixture {
     struct reason why;
 };
 
-static int remove_entry(const char *path, const struct stat *status, int flag, struct FTW *walk)
+static int remove_entry(const char *path, const struct stat *, int flag, struct FTW *)
 {
-    (void)status;
     (void)flag;
-    (void)walk;
     return remove(path);
 }
 

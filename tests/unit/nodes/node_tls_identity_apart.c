@@ -274,9 +274,8 @@ static void run(uint64_t seed)
     tls_clock_set(0);
 }
 
-static void test_members__always_know_each_other(void **state)
+static void test_members__always_know_each_other(void **)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         run(seed);
     }

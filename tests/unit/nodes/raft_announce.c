@@ -8,12 +8,11 @@
 
 #define WRITES 20u
 
-static void test_announce__every_follower_applies_without_waiting_for_a_heartbeat(void **state)
+static void test_announce__every_follower_applies_without_waiting_for_a_heartbeat(void **)
 {
     struct cluster cluster;
     struct ask ask;
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 3);
     cluster_slow_down(&cluster);

@@ -105,11 +105,10 @@ static void check_snapshot(const struct fixture *f)
     assert_non_null(strstr(f->snapshot->configuration.servers[0].address, "@10.0.0.9:5100"));
 }
 
-static void test_bootstrap__opens_as_a_log_behind_its_snapshot(void **state)
+static void test_bootstrap__opens_as_a_log_behind_its_snapshot(void **)
 {
     struct fixture f;
 
-    (void)state;
     begin(&f);
     assert_int_equal(found(&f, OK), OK);
     assert_int_equal(storage_fixture_open(&f), OK);
@@ -128,11 +127,10 @@ static void test_bootstrap__opens_as_a_log_behind_its_snapshot(void **state)
     storage_fixture_end(&f);
 }
 
-static void test_bootstrap__fails_with_the_machine(void **state)
+static void test_bootstrap__fails_with_the_machine(void **)
 {
     struct fixture f;
 
-    (void)state;
     begin(&f);
     assert_int_equal(found(&f, ERROR_FULL), ERROR_FULL);
     assert_string_equal(f.why.text, "no more");

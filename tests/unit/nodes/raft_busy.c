@@ -120,10 +120,8 @@ static void apply_slowly(void *data, const struct entry *entry, struct buffer *r
     counter_apply(data, entry, results);
 }
 
-static void proposed_cb(struct proposal *proposal, enum error error, uint64_t index,
-                        struct bytes result)
+static void proposed_cb(struct proposal *, enum error error, uint64_t index, struct bytes result)
 {
-    (void)proposal;
     (void)index;
     (void)result;
     if (error != OK) {
@@ -171,9 +169,8 @@ static pid_t start_member(struct cluster *cluster, struct node *node)
     run_member();
 }
 
-static bool has_outcome(void *data)
+static bool has_outcome(void *)
 {
-    (void)data;
     return board->n_applied == N_MEMBERS || board->replaced_ms != 0;
 }
 
@@ -213,17 +210,15 @@ static void run_plan(struct plan plan)
     assert_true(board->began_ms != 0);
 }
 
-static void test_busy__a_leader_in_a_long_entry_stays(void **state)
+static void test_busy__a_leader_in_a_long_entry_stays(void **)
 {
-    (void)state;
     run_plan((struct plan){.leader = {LONG_MS, false}});
     assert_int_equal(board->replaced_ms, 0);
     assert_false(board->was_unsettled);
 }
 
-static void test_busy__followers_in_a_long_entry_keep_their_leader(void **state)
+static void test_busy__followers_in_a_long_entry_keep_their_leader(void **)
 {
-    (void)state;
     run_plan((struct plan){.followers = {LONG_MS, false}});
     assert_int_equal(board->replaced_ms, 0);
     assert_false(board->was_unsettled);
@@ -237,16 +232,14 @@ static void check_replaced_after(uint64_t signs_ms)
                     signs_ms + 5 * ELECTION_TIMEOUT_MS);
 }
 
-static void test_busy__a_leader_that_hangs_in_an_entry_is_replaced(void **state)
+static void test_busy__a_leader_that_hangs_in_an_entry_is_replaced(void **)
 {
-    (void)state;
     run_plan((struct plan){.leader = {1500, true}});
     check_replaced_after(1500);
 }
 
-static void test_busy__a_leader_in_an_endless_entry_is_replaced(void **state)
+static void test_busy__a_leader_in_an_endless_entry_is_replaced(void **)
 {
-    (void)state;
     run_plan((struct plan){.leader = {FOREVER, false}, .limit_ms = 1500});
     check_replaced_after(1500);
 }
@@ -261,14 +254,13 @@ static bool follows(void *data)
 
 /* The test plays a turn in which a heartbeat and a report are read after the long work. Its members
  * share one loop, so the leader sends nothing newer. */
-static void test_busy__what_is_read_after_the_work_is_not_old(void **state)
+static void test_busy__what_is_read_after_the_work_is_not_old(void **)
 {
     struct consensus *follower;
     struct cluster cluster;
     struct gossip_state *report;
     uint64_t read_ms;
 
-    (void)state;
     cluster_open(&cluster);
     cluster.election_timeout_ms = WAIT_MS;
     cluster_form(&cluster, 2);
@@ -289,13 +281,12 @@ static void test_busy__what_is_read_after_the_work_is_not_old(void **state)
     cluster_close(&cluster);
 }
 
-static void test_busy__only_the_leader_of_the_current_term_counts(void **state)
+static void test_busy__only_the_leader_of_the_current_term_counts(void **)
 {
     struct consensus consensus = {.raft = {.state = RAFT_FOLLOWER, .current_term = 7}};
     struct raft *raft = &consensus.raft;
     uv_loop_t loop;
 
-    (void)state;
     assert_int_equal(uv_loop_init(&loop), 0);
     consensus.loop = &loop;
     raft->follower_state.current_leader.id = 2;

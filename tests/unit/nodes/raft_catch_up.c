@@ -36,23 +36,20 @@ static void adapt_slow(struct machine *machine)
     machine->restore = restore_slowly;
 }
 
-static bool is_over(void *data)
+static bool is_over(void *)
 {
-    (void)data;
     return atomic_load(&slow.is_over);
 }
 
-static void run_slow(void *data)
+static void run_slow(void *)
 {
-    (void)data;
     member_start(slow.node, false, false);
     (void)cluster_wait(&slow.cluster, is_over, NULL, 5 * (uint64_t)WAIT_MS);
     member_stop(slow.node);
 }
 
-static bool is_restoring(void *data)
+static bool is_restoring(void *)
 {
-    (void)data;
     return atomic_load(&slow.n_restores) > 0;
 }
 
@@ -131,13 +128,12 @@ static bool is_link_down(void *data)
     return !consensus_is_connected(&status, 2);
 }
 
-static void test_catch_up__one_snapshot_is_enough_however_long_its_restore_takes(void **state)
+static void test_catch_up__one_snapshot_is_enough_however_long_its_restore_takes(void **)
 {
     struct cluster cluster;
     struct node *leader = begin(&cluster);
     uint64_t n_snapshots = leader->counter->n_snapshots;
 
-    (void)state;
     write_entries(leader, 100, 100, COMMAND_BYTES);
     assert_true(cluster_wait(&cluster, is_link_down, leader, WAIT_MS));
     write_entries(leader, 200, 100, COMMAND_BYTES);
@@ -146,13 +142,12 @@ static void test_catch_up__one_snapshot_is_enough_however_long_its_restore_takes
     assert_int_equal(atomic_load(&slow.n_restores), 1);
 }
 
-static void test_catch_up__the_leader_keeps_no_more_entries_than_its_limit(void **state)
+static void test_catch_up__the_leader_keeps_no_more_entries_than_its_limit(void **)
 {
     struct cluster cluster;
     struct node *leader = begin(&cluster);
     uint64_t before = raft_last_index(&leader->consensus->raft), number = 100;
 
-    (void)state;
     leader->consensus->catch_up.kept_bytes_max = 20 * COMMAND_BYTES;
     while (leader->consensus->raft.log.offset <= before) {
         assert_true(number < 1000);
@@ -176,7 +171,7 @@ static bool has_newer_snapshot(void *data)
 }
 
 /* A member ignores a snapshot that its own log covers, so the leader takes a newer one. */
-static void test_catch_up__a_former_leader_gets_a_snapshot_only_if_the_log_is_gone(void **state)
+static void test_catch_up__a_former_leader_gets_a_snapshot_only_if_the_log_is_gone(void **)
 {
     static const struct {
         size_t n_missed, size;
@@ -185,7 +180,6 @@ static void test_catch_up__a_former_leader_gets_a_snapshot_only_if_the_log_is_go
     struct cluster cluster;
     uint64_t n = 40;
 
-    (void)state;
     cluster_open(&cluster);
     cluster.snapshot_trailing = 30;
     cluster_form(&cluster, 3);

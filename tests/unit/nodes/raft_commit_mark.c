@@ -15,11 +15,10 @@ static void assert_mark(const char *directory, uint64_t index, uint64_t term)
     assert_int_equal(mark.term, term);
 }
 
-static void test_mark__is_read_as_it_was_written(void **state)
+static void test_mark__is_read_as_it_was_written(void **)
 {
     struct test_directory directory;
 
-    (void)state;
     test_directory_make(&directory);
     assert_mark(directory.path, 0, 0);
     assert_int_equal(commit_mark_write(directory.path, &(struct commit_mark){7, 2}, NULL), OK);
@@ -30,12 +29,11 @@ static void test_mark__is_read_as_it_was_written(void **state)
     test_directory_remove(&directory);
 }
 
-static void test_mark__a_damaged_one_says_nothing(void **state)
+static void test_mark__a_damaged_one_says_nothing(void **)
 {
     struct test_directory directory;
     struct buffer text;
 
-    (void)state;
     test_directory_make(&directory);
     assert_int_equal(commit_mark_write(directory.path, &(struct commit_mark){7, 2}, NULL), OK);
     assert_int_equal(durable_read(directory.path, "committed", 100, &text, NULL), OK);

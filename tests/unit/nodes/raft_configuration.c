@@ -37,11 +37,10 @@ static void assert_voters(const struct lone *lone, unsigned n, raft_index index,
     assert_int_equal(raft->configuration_uncommitted_index, uncommitted);
 }
 
-static void test_configuration__a_change_that_was_cut_is_gone(void **state)
+static void test_configuration__a_change_that_was_cut_is_gone(void **)
 {
     struct lone lone;
 
-    (void)state;
     lone_open(&lone);
     receive_voters(&lone, 2, 1, 1, SERVERS + 1);
     lone_stored(&lone);
@@ -51,11 +50,10 @@ static void test_configuration__a_change_that_was_cut_is_gone(void **state)
     lone_close(&lone);
 }
 
-static void test_configuration__a_change_that_was_cut_after_a_restart_is_gone(void **state)
+static void test_configuration__a_change_that_was_cut_after_a_restart_is_gone(void **)
 {
     struct lone lone;
 
-    (void)state;
     lone_open_with(&lone, false, 1);
     assert_int_equal(lone.raft.configuration.n, SERVERS + 1);
     lone_receive(&lone, 3, 1, 1, 1, 8, 1);
@@ -70,11 +68,10 @@ static void test_configuration__a_change_that_was_cut_after_a_restart_is_gone(vo
 }
 
 /* libraft then has the index of the one that it applied, and the members of the newest. */
-static void test_configuration__a_change_that_was_cut_after_an_applied_one_is_gone(void **state)
+static void test_configuration__a_change_that_was_cut_after_an_applied_one_is_gone(void **)
 {
     struct lone lone;
 
-    (void)state;
     lone_open_with(&lone, false, 2);
     lone_receive(&lone, 2, 2, 1, 0, 8, 2);
     assert_voters(&lone, SERVERS + 2, 2, 0);
@@ -83,11 +80,10 @@ static void test_configuration__a_change_that_was_cut_after_an_applied_one_is_go
     lone_close(&lone);
 }
 
-static void test_configuration__a_change_that_was_cut_behind_a_snapshot_is_gone(void **state)
+static void test_configuration__a_change_that_was_cut_behind_a_snapshot_is_gone(void **)
 {
     struct lone lone;
 
-    (void)state;
     lone_open_with(&lone, true, 0);
     receive_voters(&lone, 2, 9, 1, SERVERS + 1);
     lone_stored(&lone);
@@ -101,11 +97,10 @@ static void test_configuration__a_change_that_was_cut_behind_a_snapshot_is_gone(
     lone_close(&lone);
 }
 
-static void test_configuration__a_change_that_is_committed_stays(void **state)
+static void test_configuration__a_change_that_is_committed_stays(void **)
 {
     struct lone lone;
 
-    (void)state;
     lone_open_with(&lone, true, 1);
     lone_receive(&lone, 3, 10, 1, 1, 8, 10);
     lone_stored(&lone);
@@ -140,11 +135,10 @@ static void install_snapshot(struct lone *lone, raft_term term, raft_index index
 }
 
 /* Or no snapshot is taken here any more, and no leader's change of members begins. */
-static void test_configuration__a_change_behind_a_snapshot_is_not_under_way(void **state)
+static void test_configuration__a_change_behind_a_snapshot_is_not_under_way(void **)
 {
     struct lone lone;
 
-    (void)state;
     lone_open(&lone);
     receive_voters(&lone, 2, 1, 1, SERVERS + 1);
     lone_stored(&lone);

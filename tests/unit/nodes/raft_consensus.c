@@ -12,14 +12,13 @@
 
 /* --- one member ------------------------------------------------------------------------------ */
 
-static void test_consensus__one_member_keeps_its_log_over_restarts(void **state)
+static void test_consensus__one_member_keeps_its_log_over_restarts(void **)
 {
     struct cluster cluster;
     struct consensus_status status;
     struct node *node;
     struct ask ask;
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 1);
     node = leader_of(&cluster);
@@ -48,14 +47,13 @@ static void test_consensus__one_member_keeps_its_log_over_restarts(void **state)
     cluster_close(&cluster);
 }
 
-static void test_consensus__refusals(void **state)
+static void test_consensus__refusals(void **)
 {
     struct cluster cluster;
     struct node *node;
     struct ask ask, waiting;
     uint8_t *large = memory_zero(COMMAND_SIZE_MAX + 1);
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 1);
     node = leader_of(&cluster);
@@ -87,7 +85,7 @@ static void test_consensus__refusals(void **state)
 
 /* More than PROPOSALS_OWN_MAX, or their bytes: told at once to come again, and nothing else lost.
  */
-static void test_consensus__a_full_queue_is_busy(void **state)
+static void test_consensus__a_full_queue_is_busy(void **)
 {
     enum { COUNT_MAX = PROPOSALS_OWN_MAX, BYTES_MAX = PROPOSALS_OWN_BYTES_MAX / COMMAND_SIZE_MAX };
     static const size_t sizes[] = {8, COMMAND_SIZE_MAX}, fits[] = {COUNT_MAX, BYTES_MAX};
@@ -95,7 +93,6 @@ static void test_consensus__a_full_queue_is_busy(void **state)
     struct cluster cluster;
     struct node *node;
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 1);
     node = leader_of(&cluster);
@@ -117,19 +114,17 @@ static void test_consensus__a_full_queue_is_busy(void **state)
     cluster_close(&cluster);
 }
 
-static size_t weigh_half(void *data, struct bytes command)
+static size_t weigh_half(void *, struct bytes command)
 {
-    (void)data;
     (void)command;
     return ENVELOPE_SIZE_AIM / 2;
 }
 
-static void test_consensus__heavy_commands_take_more_entries(void **state)
+static void test_consensus__heavy_commands_take_more_entries(void **)
 {
     struct cluster cluster;
     struct node *node;
 
-    (void)state;
     cluster_open(&cluster);
     cluster.weigh = weigh_half;
     cluster_form(&cluster, 1);
@@ -139,7 +134,7 @@ static void test_consensus__heavy_commands_take_more_entries(void **state)
     cluster_close(&cluster);
 }
 
-static void test_consensus__another_process_or_cluster_is_refused(void **state)
+static void test_consensus__another_process_or_cluster_is_refused(void **)
 {
     struct cluster cluster;
     struct node *node;
@@ -148,7 +143,6 @@ static void test_consensus__another_process_or_cluster_is_refused(void **state)
     struct reason why;
     char address[32];
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 1);
     node = leader_of(&cluster);
@@ -170,12 +164,11 @@ static void test_consensus__another_process_or_cluster_is_refused(void **state)
     cluster_close(&cluster);
 }
 
-static void test_consensus__a_snapshot_can_be_asked_for(void **state)
+static void test_consensus__a_snapshot_can_be_asked_for(void **)
 {
     struct cluster cluster;
     struct node *node;
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 1);
     node = leader_of(&cluster);
@@ -191,13 +184,12 @@ static void test_consensus__a_snapshot_can_be_asked_for(void **state)
 
 /* --- three members --------------------------------------------------------------------------- */
 
-static void test_consensus__any_member_serves_and_a_lost_leader_is_replaced(void **state)
+static void test_consensus__any_member_serves_and_a_lost_leader_is_replaced(void **)
 {
     struct cluster cluster;
     struct node *leader, *follower;
     struct ask ask;
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 3);
     for (unsigned i = 0; i < 3; i++) {
@@ -222,14 +214,13 @@ static void test_consensus__any_member_serves_and_a_lost_leader_is_replaced(void
     cluster_close(&cluster);
 }
 
-static void test_consensus__proposals_live_through_a_change_of_leader(void **state)
+static void test_consensus__proposals_live_through_a_change_of_leader(void **)
 {
     struct cluster cluster;
     struct node *leader, *follower;
     struct ask asks[60];
     struct reason why;
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 3);
     leader = leader_of(&cluster);
@@ -258,13 +249,12 @@ static bool another_leads(void *data)
 
 /* As on a busy machine, where the other member is asked when it has just lost sight of its leader:
  * it ignores that, and libraft gives up. */
-static void test_consensus__a_hand_over_that_fails_is_tried_again(void **state)
+static void test_consensus__a_hand_over_that_fails_is_tried_again(void **)
 {
     struct cluster cluster;
     struct node *leader;
     struct reason why;
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 3);
     leader = leader_of(&cluster);
@@ -294,13 +284,12 @@ static bool hears_a_leader(void *data)
     return status.has_quorum;
 }
 
-static void test_consensus__a_minority_gives_no_answer(void **state)
+static void test_consensus__a_minority_gives_no_answer(void **)
 {
     struct cluster cluster;
     struct node *leader;
     struct ask ask, reading;
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 3);
     leader = leader_of(&cluster);
@@ -338,12 +327,11 @@ static void test_consensus__a_minority_gives_no_answer(void **state)
 
 /* --- snapshots ------------------------------------------------------------------------------- */
 
-static void test_consensus__a_member_far_behind_gets_a_snapshot(void **state)
+static void test_consensus__a_member_far_behind_gets_a_snapshot(void **)
 {
     struct cluster cluster;
     struct node *behind, *leader;
 
-    (void)state;
     cluster_open(&cluster);
     cluster.snapshot_threshold = 20;
     cluster.snapshot_trailing = 5;
@@ -374,12 +362,11 @@ static void test_consensus__a_member_far_behind_gets_a_snapshot(void **state)
 }
 
 /* What is replayed after a crash is bounded by commands, however few entries they came in. */
-static void test_consensus__commands_count_for_a_snapshot(void **state)
+static void test_consensus__commands_count_for_a_snapshot(void **)
 {
     struct cluster cluster;
     struct node *leader;
 
-    (void)state;
     cluster_open(&cluster);
     cluster.snapshot_threshold = 100; /* And up to a quarter more, by the member's id. */
     cluster_form(&cluster, 1);
@@ -422,12 +409,11 @@ static bool has_dropped_entries(void *data)
 }
 
 /* The log is in memory: 16 MiB of it cause a snapshot, and 32 MiB stay behind one. */
-static void test_consensus__bytes_bound_the_log(void **state)
+static void test_consensus__bytes_bound_the_log(void **)
 {
     struct cluster cluster;
     struct node *leader;
 
-    (void)state;
     cluster_open(&cluster);
     cluster.snapshot_threshold = cluster.snapshot_trailing = 10000;
     cluster_form(&cluster, 1);
@@ -465,12 +451,11 @@ static bool has_shrunk(void *data)
 }
 
 /* But not while a member lacks entries. A follower gets its snapshot without the leader's. */
-static void test_consensus__an_idle_member_gives_its_log_back(void **state)
+static void test_consensus__an_idle_member_gives_its_log_back(void **)
 {
     struct cluster cluster;
     struct node *leader, *late;
 
-    (void)state;
     cluster_open(&cluster);
     cluster.snapshot_threshold = cluster.snapshot_trailing = 10000;
     cluster_form(&cluster, 3);

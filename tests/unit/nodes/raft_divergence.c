@@ -23,9 +23,8 @@ static struct {
     uint64_t index, hash; /* The state machine's index and hash. */
 } member;
 
-static uint64_t machine_applied_index(void *data)
+static uint64_t machine_applied_index(void *)
 {
-    (void)data;
     return member.index;
 }
 
@@ -34,15 +33,13 @@ static void format(uint64_t hash, char text[65])
     snprintf(text, 65, "%064llx", (unsigned long long)hash);
 }
 
-static void machine_state_hash(void *data, char text[65])
+static void machine_state_hash(void *, char text[65])
 {
-    (void)data;
     format(member.hash, text);
 }
 
-static int setup(void **state)
+static int setup(void **)
 {
-    (void)state;
     member.consensus = memory_zero(sizeof *member.consensus);
     member.consensus->id = 1;
     member.consensus->raft.state = RAFT_LEADER;
@@ -57,9 +54,8 @@ static int setup(void **state)
     return 0;
 }
 
-static int teardown(void **state)
+static int teardown(void **)
 {
-    (void)state;
     free(member.consensus);
     return 0;
 }
@@ -97,9 +93,8 @@ static int code_after(uint64_t index, uint64_t hash)
     return WEXITSTATUS(status);
 }
 
-static void test_divergence__equal_states_are_nothing_to_tell(void **state)
+static void test_divergence__equal_states_are_nothing_to_tell(void **)
 {
-    (void)state;
     apply(DIVERGENCE_INTERVAL, 7);
     tell(2, DIVERGENCE_INTERVAL, 7);
     assert_int_equal(code_after(DIVERGENCE_INTERVAL, 7), 0);
@@ -108,9 +103,8 @@ static void test_divergence__equal_states_are_nothing_to_tell(void **state)
     assert_int_equal(divergence_count(member.consensus), 0);
 }
 
-static void test_divergence__one_against_one_goes_on(void **state)
+static void test_divergence__one_against_one_goes_on(void **)
 {
-    (void)state;
     apply(DIVERGENCE_INTERVAL, 7);
     tell(2, DIVERGENCE_INTERVAL, 8);
     assert_int_equal(divergence_count(member.consensus), 1);
@@ -125,9 +119,8 @@ static void test_divergence__one_against_one_goes_on(void **state)
     assert_int_equal(divergence_count(member.consensus), 0);
 }
 
-static void test_divergence__a_majority_against_it_stops_the_member(void **state)
+static void test_divergence__a_majority_against_it_stops_the_member(void **)
 {
-    (void)state;
     apply(DIVERGENCE_INTERVAL, 7);
     tell(2, DIVERGENCE_INTERVAL, 8);
     assert_int_equal(code_after(DIVERGENCE_INTERVAL, 8), EXIT_FAIL_STOP);
@@ -137,11 +130,10 @@ static void test_divergence__a_majority_against_it_stops_the_member(void **state
 }
 
 /* It may have the only copy of acknowledged changes, and must not be told to empty its disk. */
-static void test_divergence__a_member_with_another_log_does_not_compare(void **state)
+static void test_divergence__a_member_with_another_log_does_not_compare(void **)
 {
     struct raft *raft = &member.consensus->raft;
 
-    (void)state;
     apply(DIVERGENCE_INTERVAL, 7);
     raft->state = RAFT_FOLLOWER;
     tell(2, DIVERGENCE_INTERVAL, 8);
@@ -154,23 +146,21 @@ static void test_divergence__a_member_with_another_log_does_not_compare(void **s
     assert_int_equal(code_after(DIVERGENCE_INTERVAL, 8), EXIT_FAIL_STOP);
 }
 
-static void test_divergence__a_new_state_has_no_past(void **state)
+static void test_divergence__a_new_state_has_no_past(void **)
 {
-    (void)state;
     apply(DIVERGENCE_INTERVAL, 7);
     divergence_forget(member.consensus);
     tell(2, DIVERGENCE_INTERVAL, 8);
     assert_int_equal(code_after(DIVERGENCE_INTERVAL, 8), 0);
 }
 
-static void test_divergence__points_travel(void **state)
+static void test_divergence__points_travel(void **)
 {
     struct told_points told = {.differs_at = 0};
     struct buffer bytes;
     struct unpacker in;
     char hash[STATE_HASH_SIZE];
 
-    (void)state;
     for (uint64_t i = 1; i <= STATE_POINTS_OWN + 2; i++) {
         apply(i * DIVERGENCE_INTERVAL, i);
     }
@@ -195,13 +185,12 @@ static void test_divergence__points_travel(void **state)
     buffer_release(&bytes);
 }
 
-static void test_divergence__what_is_no_point_is_refused(void **state)
+static void test_divergence__what_is_no_point_is_refused(void **)
 {
     struct told_points told;
     struct buffer bytes;
     struct unpacker in;
 
-    (void)state;
     for (size_t n = 1; n <= 2 * STATE_POINTS_TOLD + 2; n++) {
         bool is_well_formed = n % 2 == 0 && n <= 2 * STATE_POINTS_TOLD;
 

@@ -125,14 +125,13 @@ static struct frame split_one(struct bytes in)
     return frame;
 }
 
-static void test_frame__messages_come_back_as_they_were(void **state)
+static void test_frame__messages_come_back_as_they_were(void **)
 {
     struct raft_entry entries[ENTRIES];
     struct raft_message messages[8], back;
     unsigned n = make_messages(messages, entries);
     struct buffer out;
 
-    (void)state;
     buffer_init(&out, FRAME_SIZE_MAX);
     for (unsigned i = 0; i < n; i++) {
         struct frame frame;
@@ -149,7 +148,7 @@ static void test_frame__messages_come_back_as_they_were(void **state)
     buffer_release(&out);
 }
 
-static void test_frame__the_links_own_frames_come_back_as_they_were(void **state)
+static void test_frame__the_links_own_frames_come_back_as_they_were(void **)
 {
     struct hello hello = {77, 5, "c1", "127.0.0.1:1"}, hello_back;
     struct snapshot_piece piece = {.number = 1, .offset = 2, .last = true}, piece_back;
@@ -163,7 +162,6 @@ static void test_frame__the_links_own_frames_come_back_as_they_were(void **state
     struct frame frame;
     uint64_t number;
 
-    (void)state;
     buffer_init(&out, FRAME_SIZE_MAX);
     assert_int_equal(frame_encode_hello(&out, &hello), OK);
     frame = split_one(buffer_view(&out));
@@ -257,12 +255,11 @@ static void make_all(struct buffer *out)
     }
 }
 
-static void test_frame__every_truncation_is_refused(void **state)
+static void test_frame__every_truncation_is_refused(void **)
 {
     struct buffer all;
     size_t at = 0;
 
-    (void)state;
     buffer_init(&all, FRAME_SIZE_MAX);
     make_all(&all);
     while (at < all.size) {
@@ -291,7 +288,7 @@ static void test_frame__every_truncation_is_refused(void **state)
     buffer_release(&all);
 }
 
-static void test_frame_split__hostile_headers_are_refused_before_their_body_comes(void **state)
+static void test_frame_split__hostile_headers_are_refused_before_their_body_comes(void **)
 {
     static const struct {
         const char *header;
@@ -310,7 +307,6 @@ static void test_frame_split__hostile_headers_are_refused_before_their_body_come
     struct reason why;
     bool complete;
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         why.text[0] = '\0';
         assert_int_equal(
@@ -320,7 +316,7 @@ static void test_frame_split__hostile_headers_are_refused_before_their_body_come
     }
 }
 
-static void test_frame_decode__hostile_counts_take_no_memory(void **state)
+static void test_frame_decode__hostile_counts_take_no_memory(void **)
 {
     static const struct bytes bodies[] = {
         /* [1, 2, 3, 4, array of 2^32 - 1], of 65,535, of one entry of 2^32 - 1 bytes. */
@@ -337,7 +333,6 @@ static void test_frame_decode__hostile_counts_take_no_memory(void **state)
     };
     struct raft_message message;
 
-    (void)state;
     for (size_t i = 0; i < sizeof bodies / sizeof bodies[0]; i++) {
         assert_int_equal(frame_decode_message(FRAME_APPEND_ENTRIES, bodies[i], &message, NULL),
                          ERROR_INVALID);
@@ -353,7 +348,7 @@ static uint64_t next_random(uint64_t *seed)
     return *seed;
 }
 
-static void test_frame_decode__garbage_never_crashes(void **state)
+static void test_frame_decode__garbage_never_crashes(void **)
 {
     static const unsigned kinds[] = {FRAME_HELLO,
                                      FRAME_PING,
@@ -368,7 +363,6 @@ static void test_frame_decode__garbage_never_crashes(void **state)
     struct buffer all;
     unsigned refused = 0;
 
-    (void)state;
     buffer_init(&all, FRAME_SIZE_MAX);
     make_all(&all);
     for (unsigned round = 0; round < RANDOM_ROUNDS; round++) {
@@ -396,7 +390,7 @@ static void test_frame_decode__garbage_never_crashes(void **state)
 }
 
 /* What the log would stop the process at does not come in, nor go out. */
-static void test_frame__an_entry_that_the_log_does_not_take_is_refused(void **state)
+static void test_frame__an_entry_that_the_log_does_not_take_is_refused(void **)
 {
     enum { LARGEST = STORAGE_ENTRY_MAX, LARGER = STORAGE_ENTRY_MAX + 8 };
     uint8_t *data = calloc(1, LARGER);
@@ -406,7 +400,6 @@ static void test_frame__an_entry_that_the_log_does_not_take_is_refused(void **st
     unsigned done = 0;
     struct frame frame;
 
-    (void)state;
     buffer_init(&out, FRAME_SIZE_MAX);
     buffer_init(&body, FRAME_SIZE_MAX);
     message.append_entries =
@@ -436,7 +429,7 @@ static void test_frame__an_entry_that_the_log_does_not_take_is_refused(void **st
     free(data);
 }
 
-static void test_frame_encode_message__long_appends_are_cut_into_whole_ones(void **state)
+static void test_frame_encode_message__long_appends_are_cut_into_whole_ones(void **)
 {
     enum { N = 5000, SIZE = 1024 };
     struct raft_entry *entries = calloc(N, sizeof *entries);
@@ -446,7 +439,6 @@ static void test_frame_encode_message__long_appends_are_cut_into_whole_ones(void
     uint64_t next = 101;
     struct buffer out;
 
-    (void)state;
     for (unsigned i = 0; i < N; i++) {
         entries[i] = (struct raft_entry){
             .term = 1 + i / 1000, .type = RAFT_COMMAND, .buf = {.base = data, .len = SIZE}};

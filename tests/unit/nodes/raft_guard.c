@@ -105,12 +105,11 @@ static bool figure_8_commits_old_term(bool is_guarded, unsigned disk_ms, unsigne
     return is_violated;
 }
 
-static void test_guard__figure_8_never_commits_an_old_term_by_counting(void **state)
+static void test_guard__figure_8_never_commits_an_old_term_by_counting(void **)
 {
     static const unsigned disks[] = {1, 10, 60, 200, 400, 800}, networks[] = {1, 15, 40};
     unsigned n_control = 0;
 
-    (void)state;
     for (size_t d = 0; d < sizeof disks / sizeof *disks; d++) {
         for (size_t n = 0; n < sizeof networks / sizeof *networks; n++) {
             n_control += figure_8_commits_old_term(false, disks[d], networks[n]);
@@ -126,11 +125,10 @@ static void test_guard__figure_8_never_commits_an_old_term_by_counting(void **st
 
 /* --- single parts ----------------------------------------------------------------------------- */
 
-static void test_guard__success_says_at_most_what_the_leader_checked(void **state)
+static void test_guard__success_says_at_most_what_the_leader_checked(void **)
 {
     struct lone lone;
 
-    (void)state;
     lone_open(&lone);
     lone_receive(&lone, 2, 1, 1, 3, 8, 1);
     lone_stored(&lone);
@@ -143,11 +141,10 @@ static void test_guard__success_says_at_most_what_the_leader_checked(void **stat
     lone_close(&lone);
 }
 
-static void test_guard__commit_counts_up_to_what_the_request_proved(void **state)
+static void test_guard__commit_counts_up_to_what_the_request_proved(void **)
 {
     struct lone lone;
 
-    (void)state;
     lone_open(&lone);
     lone_receive(&lone, 2, 1, 1, 3, 8, 1);
     lone_stored(&lone);
@@ -157,12 +154,11 @@ static void test_guard__commit_counts_up_to_what_the_request_proved(void **state
     lone_close(&lone);
 }
 
-static void test_guard__answer_of_an_older_term_is_not_sent(void **state)
+static void test_guard__answer_of_an_older_term_is_not_sent(void **)
 {
     struct lone lone;
     size_t n;
 
-    (void)state;
     lone_open(&lone);
     lone_receive(&lone, 2, 1, 1, 1, 8, 1);
     lone_receive(&lone, 3, 1, 1, 0, 8, 1);
@@ -173,11 +169,10 @@ static void test_guard__answer_of_an_older_term_is_not_sent(void **state)
     lone_close(&lone);
 }
 
-static void test_guard__answers_wait_for_the_disk_after_a_truncation(void **state)
+static void test_guard__answers_wait_for_the_disk_after_a_truncation(void **)
 {
     struct lone lone;
 
-    (void)state;
     lone_open(&lone);
     lone_receive(&lone, 2, 1, 1, 2, 8, 1); /* 2 and 3, on their way to the disk, */
     lone_receive(&lone, 3, 2, 2, 1, 8, 1); /* then 3 again, of another term. */
@@ -193,11 +188,10 @@ static void test_guard__answers_wait_for_the_disk_after_a_truncation(void **stat
 }
 
 /* libraft would free the entry's new copy when its writes end, and count it as stored twice. */
-static void test_guard__a_replaced_entry_returns_only_after_its_first_write(void **state)
+static void test_guard__a_replaced_entry_returns_only_after_its_first_write(void **)
 {
     struct lone lone;
 
-    (void)state;
     lone_open(&lone);
     lone_receive(&lone, 2, 1, 1, 1, 8, 1); /* On its way to the disk, */
     lone_receive(&lone, 2, 1, 1, 2, 8, 1); /* repeated, which is no return, */
@@ -219,12 +213,11 @@ static void test_guard__a_replaced_entry_returns_only_after_its_first_write(void
     lone_close(&lone);
 }
 
-static void test_guard__a_barrier_holds_no_old_memory(void **state)
+static void test_guard__a_barrier_holds_no_old_memory(void **)
 {
     const struct raft_log *log;
     struct cluster cluster;
 
-    (void)state;
     heap_install();
     cluster_open(&cluster, true);
     assert_int_equal(raft_fixture_start(&cluster.fixture), 0);
@@ -236,11 +229,10 @@ static void test_guard__a_barrier_holds_no_old_memory(void **state)
     raft_heap_set_default();
 }
 
-static void test_guard__entries_that_are_not_whole_words_are_dropped(void **state)
+static void test_guard__entries_that_are_not_whole_words_are_dropped(void **)
 {
     struct lone lone;
 
-    (void)state;
     lone_open(&lone);
     lone_receive(&lone, 2, 1, 1, 2, 12, 1);
     assert_int_equal(raft_last_index(&lone.raft), 1);
@@ -250,12 +242,11 @@ static void test_guard__entries_that_are_not_whole_words_are_dropped(void **stat
 }
 
 /* Few entries can be much: what waits for a full disk is bounded in bytes, too. */
-static void test_guard__long_entries_do_not_pile_up_for_a_full_disk(void **state)
+static void test_guard__long_entries_do_not_pile_up_for_a_full_disk(void **)
 {
     size_t half = GUARD_WAITING_BYTES_MAX / 2 + 8;
     struct lone lone;
 
-    (void)state;
     lone_open(&lone);
     lone.guard.is_log_full = true;
     lone_receive(&lone, 2, 1, 1, 1, half, 1);
@@ -272,12 +263,11 @@ static void test_guard__long_entries_do_not_pile_up_for_a_full_disk(void **state
     lone_close(&lone);
 }
 
-static void test_guard__no_candidacy_while_the_disk_is_behind(void **state)
+static void test_guard__no_candidacy_while_the_disk_is_behind(void **)
 {
     struct lone lone;
     struct raft_message message;
 
-    (void)state;
     lone_open(&lone);
     lone_receive(&lone, 2, 1, 1, 1, 8, 1);
     for (unsigned i = 0; i < 20; i++) {
@@ -303,11 +293,10 @@ static void test_guard__no_candidacy_while_the_disk_is_behind(void **state)
 }
 
 /* How long the leader was silent counts while the disk is behind: no second time-out follows. */
-static void test_guard__candidacy_as_soon_as_the_disk_has_caught_up(void **state)
+static void test_guard__candidacy_as_soon_as_the_disk_has_caught_up(void **)
 {
     struct lone lone;
 
-    (void)state;
     lone_open(&lone);
     lone_receive(&lone, 2, 1, 1, 1, 8, 1);
     lone.recorder.now += 10ull * lone.raft.election_timeout;
@@ -321,11 +310,10 @@ static void test_guard__candidacy_as_soon_as_the_disk_has_caught_up(void **state
 }
 
 /* What it waited does not count any more once the leader is back. */
-static void test_guard__a_leader_that_came_back_is_given_up_in_time(void **state)
+static void test_guard__a_leader_that_came_back_is_given_up_in_time(void **)
 {
     struct lone lone;
 
-    (void)state;
     lone_open(&lone);
     lone_receive(&lone, 2, 1, 1, 1, 8, 1);
     lone.recorder.now += 10ull * lone.raft.election_timeout;
@@ -369,11 +357,10 @@ static bool is_vote_granted(struct lone *lone, raft_index index, raft_term term,
 }
 
 /* The first follower that gives a silent leader up does not wait until the last one does. */
-static void test_guard__a_silent_leader_holds_no_vote_back(void **state)
+static void test_guard__a_silent_leader_holds_no_vote_back(void **)
 {
     struct lone lone;
 
-    (void)state;
     lone_open(&lone);
     lone.recorder.now = 5000;
     lone_receive(&lone, 1, 1, 1, 0, 8, 1);
@@ -394,11 +381,10 @@ static void test_guard__a_silent_leader_holds_no_vote_back(void **state)
 }
 
 /* The entry that makes it a voter may be what its vote is needed for. */
-static void test_guard__a_learner_votes_when_it_is_asked(void **state)
+static void test_guard__a_learner_votes_when_it_is_asked(void **)
 {
     struct lone lone;
 
-    (void)state;
     lone_open_as(&lone, false, 0, true);
     assert_false(is_vote_granted(&lone, 0, 0, false)); /* An older log than its own. */
     assert_true(is_vote_granted(&lone, 2, 1, true));
@@ -409,12 +395,11 @@ static void test_guard__a_learner_votes_when_it_is_asked(void **state)
 }
 
 /* A leader that was handing over to server 2 when it was deposed has given server 3 its vote. */
-static void test_guard__one_vote_in_a_term(void **state)
+static void test_guard__one_vote_in_a_term(void **)
 {
     struct raft_transfer transfer = {.id = 2};
     struct lone lone;
 
-    (void)state;
     lone_open(&lone);
     ask_for_vote(&lone, 3, 2, 1, false);
     assert_int_equal(lone.raft.voted_for, 3);
@@ -427,11 +412,10 @@ static void test_guard__one_vote_in_a_term(void **state)
 }
 
 /* A leader whose own snapshot is older sends from before ours: 0.15 refuses that for ever. */
-static void test_guard__a_request_from_before_the_snapshot_begins_after_it(void **state)
+static void test_guard__a_request_from_before_the_snapshot_begins_after_it(void **)
 {
     struct lone lone;
 
-    (void)state;
     lone_open_with(&lone, true, 0);        /* A snapshot up to index 9. */
     lone_receive(&lone, 2, 3, 1, 8, 8, 9); /* 4 to 11. */
     lone_stored(&lone);
@@ -446,12 +430,11 @@ static void test_guard__a_request_from_before_the_snapshot_begins_after_it(void 
 
 /* The other voter has the newer term, this one the newer log: it takes the term over, or both
  * refuse each other's pre-votes for ever. */
-static void test_guard__a_refused_pre_vote_teaches_the_newer_term(void **state)
+static void test_guard__a_refused_pre_vote_teaches_the_newer_term(void **)
 {
     struct raft_message message;
     struct lone lone;
 
-    (void)state;
     lone_open(&lone);
     for (unsigned i = 0; i < 20 && lone.raft.state != RAFT_CANDIDATE; i++) {
         lone.recorder.now += 1000;
@@ -478,14 +461,13 @@ static void count_cb(struct raft_io_send *request, int status)
     ++*(unsigned *)request->data;
 }
 
-static void test_guard__failed_send_is_a_lost_message(void **state)
+static void test_guard__failed_send_is_a_lost_message(void **)
 {
     struct lone lone;
     struct raft_message message = {.type = RAFT_IO_REQUEST_VOTE_RESULT, .server_id = 2};
     unsigned n_called = 0;
     struct raft_io_send request = {.data = &n_called};
 
-    (void)state;
     lone_open(&lone);
     lone.recorder.refuses = true;
     lone_receive(&lone, 2, 1, 1, 0, 8, 1);

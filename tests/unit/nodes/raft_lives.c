@@ -51,13 +51,12 @@ static void bring_back(struct cluster *cluster, struct node *pair[2])
     assert_true(cluster_wait(cluster, is_linked_to_member, back, WAIT_MS));
 }
 
-static void test_lives__an_answer_to_an_earlier_life_acknowledges_nothing(void **state)
+static void test_lives__an_answer_to_an_earlier_life_acknowledges_nothing(void **)
 {
     struct cluster cluster;
     struct node *pair[2];
     struct ask asks[64];
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 3);
     bring_back(&cluster, pair);
@@ -78,13 +77,12 @@ static bool is_asking(void *data)
     return ((struct node *)data)->consensus->reads.question != 0;
 }
 
-static void test_lives__an_answer_to_an_earlier_life_makes_no_read_current(void **state)
+static void test_lives__an_answer_to_an_earlier_life_makes_no_read_current(void **)
 {
     struct cluster cluster;
     struct node *pair[2];
     struct ask write, read;
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 3);
     bring_back(&cluster, pair);
@@ -101,7 +99,7 @@ static void test_lives__an_answer_to_an_earlier_life_makes_no_read_current(void 
     cluster_close(&cluster);
 }
 
-static void test_lives__a_log_that_ends_before_the_machine_is_refused(void **state)
+static void test_lives__a_log_that_ends_before_the_machine_is_refused(void **)
 {
     struct cluster cluster;
     struct consensus_options options;
@@ -110,7 +108,6 @@ static void test_lives__a_log_that_ends_before_the_machine_is_refused(void **sta
     struct node *node;
     char path[200];
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 1);
     node = leader_of(&cluster);
@@ -140,13 +137,12 @@ static bool is_attempted(void *data)
     return ((struct ask *)data)->proposal.attempts > 0;
 }
 
-static void test_lives__no_attempt_after_the_first_may_be_forgotten(void **state)
+static void test_lives__no_attempt_after_the_first_may_be_forgotten(void **)
 {
     struct cluster cluster;
     struct node *member;
     struct ask ask;
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 3);
     member = follower_of(&cluster);
@@ -163,7 +159,7 @@ static void test_lives__no_attempt_after_the_first_may_be_forgotten(void **state
     cluster_close(&cluster);
 }
 
-static void test_lives__a_new_leader_heeds_no_member_list_of_before_its_term(void **state)
+static void test_lives__a_new_leader_heeds_no_member_list_of_before_its_term(void **)
 {
     struct cluster cluster;
     struct consensus_status status;
@@ -171,7 +167,6 @@ static void test_lives__a_new_leader_heeds_no_member_list_of_before_its_term(voi
     struct node *leader;
     struct reason why;
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 3);
     leader = leader_of(&cluster);
@@ -194,7 +189,7 @@ static void test_lives__a_new_leader_heeds_no_member_list_of_before_its_term(voi
 
 /* The question of a member of the leader's term is its word that this is the term; that of any
  * other waits for a round. */
-static void test_reads__a_question_confirms_only_its_own_term(void **state)
+static void test_reads__a_question_confirms_only_its_own_term(void **)
 {
     struct cluster cluster;
     struct consensus *leader;
@@ -202,7 +197,6 @@ static void test_reads__a_question_confirms_only_its_own_term(void **state)
     uint64_t follower;
     struct ask ask = {};
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 3);
     assert_int_equal(read_at(leader_of(&cluster), &ask, WAIT_MS), OK);
@@ -228,13 +222,12 @@ static bool has_round(void *data)
     return ((struct node *)data)->consensus->reads.has_round;
 }
 
-static void test_reads__all_are_asked_when_the_quickest_is_silent(void **state)
+static void test_reads__all_are_asked_when_the_quickest_is_silent(void **)
 {
     struct cluster cluster;
     struct node *leader;
     struct ask read = {};
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 3);
     leader = leader_of(&cluster);

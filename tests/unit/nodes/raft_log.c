@@ -22,12 +22,11 @@ static struct segment_header layout(const struct fixture *f)
     return header;
 }
 
-static void test_log__comes_back_over_many_segments(void **state)
+static void test_log__comes_back_over_many_segments(void **)
 {
     struct storage_status status;
     struct fixture f;
 
-    (void)state;
     storage_fixture_init(&f);
     assert_int_equal(storage_fixture_open(&f), OK);
     fixture_check(&f, 1, 0, 1, 1);
@@ -49,11 +48,10 @@ static void test_log__comes_back_over_many_segments(void **state)
     storage_fixture_end(&f);
 }
 
-static void test_log__goes_on_after_each_reopen(void **state)
+static void test_log__goes_on_after_each_reopen(void **)
 {
     struct fixture f;
 
-    (void)state;
     storage_fixture_init(&f);
     for (uint64_t index = 1; index <= 30; index++) {
         assert_int_equal(storage_fixture_open(&f), OK);
@@ -75,12 +73,11 @@ int fdatasync(int fd)
     return (int)syscall(SYS_fdatasync, fd);
 }
 
-static void test_log__what_waits_together_is_one_sync(void **state)
+static void test_log__what_waits_together_is_one_sync(void **)
 {
     struct storage_status before, after;
     struct fixture f;
 
-    (void)state;
     storage_fixture_init(&f);
     f.segment_size = 4u << 20;
     f.entry_max = 256 * 1024;
@@ -103,12 +100,11 @@ static void test_log__what_waits_together_is_one_sync(void **state)
     storage_fixture_end(&f);
 }
 
-static void test_log__one_request_is_one_sync(void **state)
+static void test_log__one_request_is_one_sync(void **)
 {
     struct storage_status before, after;
     struct fixture f;
 
-    (void)state;
     storage_fixture_init(&f);
     f.segment_size = 4u << 20;
     f.entry_max = 256 * 1024;
@@ -121,11 +117,10 @@ static void test_log__one_request_is_one_sync(void **state)
     storage_fixture_end(&f);
 }
 
-static void test_log__truncated_entries_never_come_back(void **state)
+static void test_log__truncated_entries_never_come_back(void **)
 {
     struct fixture f;
 
-    (void)state;
     storage_fixture_init(&f);
     assert_int_equal(storage_fixture_open(&f), OK);
     fixture_fill(&f, 1, 100, 1);
@@ -148,11 +143,10 @@ static void test_log__truncated_entries_never_come_back(void **state)
     storage_fixture_end(&f);
 }
 
-static void test_log__truncates_back_over_segments(void **state)
+static void test_log__truncates_back_over_segments(void **)
 {
     struct fixture f;
 
-    (void)state;
     storage_fixture_init(&f);
     assert_int_equal(storage_fixture_open(&f), OK);
     storage_set_term(f.storage, 1);
@@ -199,13 +193,12 @@ static uint64_t end_of_log(const struct fixture *f, uint64_t *last)
 /* A crash while the last batch was written: each of its two copies is there up to some byte, in
  * every combination of one byte of the one and a step of the other. It was not acknowledged, so it
  * may be there or not, but nothing before it may be missing. */
-static void test_log__torn_tail_at_every_byte(void **state)
+static void test_log__torn_tail_at_every_byte(void **)
 {
     struct segment_header header;
     uint64_t last = 0, end;
     struct fixture f;
 
-    (void)state;
     storage_fixture_init(&f);
     header = layout(&f);
     assert_int_equal(storage_fixture_open(&f), OK);
@@ -272,14 +265,13 @@ static void flip_all(struct fixture *f, const char *name, uint64_t from, uint64_
     }
 }
 
-static void test_log__one_flipped_bit_anywhere(void **state)
+static void test_log__one_flipped_bit_anywhere(void **)
 {
     struct damage_count middle = {}, tail = {}, slots = {}, head = {};
     struct segment_header header;
     uint64_t last = 0, end;
     struct fixture f;
 
-    (void)state;
     storage_fixture_init(&f);
     header = layout(&f);
     assert_int_equal(storage_fixture_open(&f), OK);
@@ -302,13 +294,12 @@ static void test_log__one_flipped_bit_anywhere(void **state)
     storage_fixture_end(&f);
 }
 
-static void test_log__flipped_bits_in_closed_segments(void **state)
+static void test_log__flipped_bits_in_closed_segments(void **)
 {
     struct damage_count count = {};
     struct segment_header header;
     struct fixture f;
 
-    (void)state;
     storage_fixture_init(&f);
     header = layout(&f);
     assert_int_equal(storage_fixture_open(&f), OK);
@@ -330,13 +321,12 @@ static void test_log__flipped_bits_in_closed_segments(void **state)
     storage_fixture_end(&f);
 }
 
-static void test_log__zeroed_pages_and_cut_files(void **state)
+static void test_log__zeroed_pages_and_cut_files(void **)
 {
     static const char *const files[] = {SEGMENT_1, "log/segment-0000000000000002", "log/vote"};
     struct segment_header header;
     struct fixture f;
 
-    (void)state;
     storage_fixture_init(&f);
     header = layout(&f);
     assert_int_equal(storage_fixture_open(&f), OK);
@@ -368,13 +358,12 @@ static void test_log__zeroed_pages_and_cut_files(void **state)
 }
 
 /* The batch before the one that a crash tore is damaged as well, in its body: its slot has it. */
-static void test_log__torn_tail_and_damage_before_it(void **state)
+static void test_log__torn_tail_and_damage_before_it(void **)
 {
     struct segment_header header;
     uint64_t last = 0, end;
     struct fixture f;
 
-    (void)state;
     storage_fixture_init(&f);
     header = layout(&f);
     assert_int_equal(storage_fixture_open(&f), OK);
@@ -445,11 +434,10 @@ static uint64_t run_and_kill(const struct fixture *f, unsigned delay_us)
     return acked;
 }
 
-static void test_log__killed_while_it_appends_and_rolls(void **state)
+static void test_log__killed_while_it_appends_and_rolls(void **)
 {
     struct fixture f;
 
-    (void)state;
     storage_fixture_init(&f);
     f.segment_size = 4096; /* Raised to the least. */
     f.entry_max = 900;
@@ -465,11 +453,10 @@ static void test_log__killed_while_it_appends_and_rolls(void **state)
 }
 
 /* What the node keeps free for its files has to be enough for the smallest, too. */
-static void test_log__files_for_the_longest_entries(void **state)
+static void test_log__files_for_the_longest_entries(void **)
 {
     struct segment_header header;
 
-    (void)state;
     segment_layout(STORAGE_ENTRY_MAX, 1, &header);
     assert_in_range(header.file_size, LOG_SEGMENT_LEAST - 64 * 1024, LOG_SEGMENT_LEAST);
 }

@@ -12,17 +12,15 @@ static int64_t median(int64_t a, int64_t b, int64_t c, size_t n)
     return log_clock_median(offsets, n);
 }
 
-static void test_log_clock__one_that_is_off_decides_nothing(void **state)
+static void test_log_clock__one_that_is_off_decides_nothing(void **)
 {
-    (void)state;
     assert_int_equal(median(DAY, 5, 7, 3), 7);
     assert_int_equal(median(-DAY, 5, 7, 3), 5);
     assert_int_equal(median(5, DAY, -DAY, 3), 5);
 }
 
-static void test_log_clock__of_two_the_earlier_counts(void **state)
+static void test_log_clock__of_two_the_earlier_counts(void **)
 {
-    (void)state;
     assert_int_equal(median(DAY, 5, 0, 2), 5);
     assert_int_equal(median(5, -DAY, 0, 2), -DAY);
     assert_int_equal(median(DAY, 0, 0, 1), DAY);

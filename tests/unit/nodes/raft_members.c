@@ -6,14 +6,13 @@
 
 #include <signal.h>
 
-static void test_members__a_dead_member_is_replaced_under_a_new_id(void **state)
+static void test_members__a_dead_member_is_replaced_under_a_new_id(void **)
 {
     struct cluster cluster;
     struct node *dead, *fresh, *nodes[3];
     char address[sizeof dead->address];
     struct ask ask;
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 3);
     propose_many(leader_of(&cluster), 1, 40);
@@ -35,13 +34,12 @@ static void test_members__a_dead_member_is_replaced_under_a_new_id(void **state)
     cluster_close(&cluster);
 }
 
-static void test_members__a_leader_that_is_not_wanted_hands_over(void **state)
+static void test_members__a_leader_that_is_not_wanted_hands_over(void **)
 {
     struct cluster cluster;
     struct node *leader, *nodes[2];
     struct ask ask;
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 3);
     leader = leader_of(&cluster);
@@ -72,7 +70,7 @@ static bool address_is_known(void *data)
 }
 
 /* The log of those who join begins with an address that nobody listens at any more. */
-static void test_members__move(void **state)
+static void test_members__move(void **)
 {
     struct cluster cluster;
     struct node *nodes[3], *moved;
@@ -81,7 +79,6 @@ static void test_members__move(void **state)
     enum error error;
     struct ask ask;
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 1);
     moved = nodes[0] = &cluster.nodes[0];
@@ -137,13 +134,12 @@ static bool is_seen_leaving(void *data)
     return false;
 }
 
-static void test_members__others_see_who_leaves_until_it_is_back(void **state)
+static void test_members__others_see_who_leaves_until_it_is_back(void **)
 {
     struct cluster cluster;
     struct leaving leaving;
     struct node *node;
 
-    (void)state;
     cluster_open(&cluster);
     cluster_form(&cluster, 3);
     node = &cluster.nodes[1];

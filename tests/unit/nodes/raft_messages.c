@@ -6,12 +6,11 @@
 #include "raft/peer_message.h"
 #include "tests/lib/test.h"
 
-static void test_envelope__gives_back_what_went_in_and_refuses_the_rest(void **state)
+static void test_envelope__gives_back_what_went_in_and_refuses_the_rest(void **)
 {
     struct envelope in = {.time_ms = 1234, .n = 2}, out;
     struct buffer bytes;
 
-    (void)state;
     in.commands[0] = BYTES_LITERAL("one");
     in.commands[1] = BYTES_LITERAL("");
     buffer_init(&bytes, ENVELOPE_SIZE_MAX);
@@ -33,12 +32,11 @@ static void test_envelope__gives_back_what_went_in_and_refuses_the_rest(void **s
     buffer_release(&bytes);
 }
 
-static void test_peer_message__cut_bytes_are_refused(void **state)
+static void test_peer_message__cut_bytes_are_refused(void **)
 {
     struct peer_message in = {.number = 1, .term = 70000, .status = ERROR_FULL}, out;
     struct buffer bytes;
 
-    (void)state;
     in.bytes = BYTES_LITERAL("command");
     buffer_init(&bytes, 4096);
     peer_message_encode(&bytes, &in);

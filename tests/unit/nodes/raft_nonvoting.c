@@ -36,14 +36,13 @@ static bool is_learner_with_leader(void *data)
     return status.role == ROLE_LEARNER && status.has_quorum && status.n_members > 0;
 }
 
-static void test_nonvoting__all_votes_move_and_the_learners_still_serve(void **state)
+static void test_nonvoting__all_votes_move_and_the_learners_still_serve(void **)
 {
     struct cluster cluster;
     struct node *learner = &cluster.nodes[0];
     struct consensus_status status;
     struct ask ask;
 
-    (void)state;
     form(&cluster, 6, 007);
     propose_many(learner, 1, 10);
     assert_true(want_voters(&cluster, 070, WAIT_MS));
@@ -66,13 +65,12 @@ static void test_nonvoting__all_votes_move_and_the_learners_still_serve(void **s
     cluster_close(&cluster);
 }
 
-static void test_nonvoting__learners_are_no_quorum(void **state)
+static void test_nonvoting__learners_are_no_quorum(void **)
 {
     struct cluster cluster;
     struct node *leader;
     struct ask ask;
 
-    (void)state;
     form(&cluster, 4, 017);
     assert_true(want_voters(&cluster, 003, WAIT_MS));
     leader = leader_of(&cluster);
@@ -83,12 +81,11 @@ static void test_nonvoting__learners_are_no_quorum(void **state)
     cluster_close(&cluster);
 }
 
-static void test_nonvoting__votes_stay_while_their_heirs_are_away(void **state)
+static void test_nonvoting__votes_stay_while_their_heirs_are_away(void **)
 {
     struct cluster cluster;
     uint64_t patience_ms;
 
-    (void)state;
     form(&cluster, 4, 007);
     patience_ms = 16 * (uint64_t)cluster.election_timeout_ms;
     member_stop(&cluster.nodes[3]);
@@ -109,13 +106,12 @@ static void test_nonvoting__votes_stay_while_their_heirs_are_away(void **state)
     cluster_close(&cluster);
 }
 
-static void test_nonvoting__a_read_does_not_wait_for_a_former_voter(void **state)
+static void test_nonvoting__a_read_does_not_wait_for_a_former_voter(void **)
 {
     struct cluster cluster;
     struct node *leader;
     struct ask ask = {};
 
-    (void)state;
     form(&cluster, 2, 003);
     leader = leader_of(&cluster);
     assert_int_equal(propose(leader, &ask, 1, WAIT_MS), OK);
@@ -136,12 +132,11 @@ static bool has_counted_five(void *data)
     return ((struct node *)data)->counter->n == 5;
 }
 
-static void test_nonvoting__the_learner_of_a_single_voter_replays_its_log_alone(void **state)
+static void test_nonvoting__the_learner_of_a_single_voter_replays_its_log_alone(void **)
 {
     struct cluster cluster;
     struct node *learner = &cluster.nodes[1];
 
-    (void)state;
     form(&cluster, 2, 001);
     propose_many(learner, 1, 5);
     assert_agreement(&cluster, 5);
@@ -154,13 +149,12 @@ static void test_nonvoting__the_learner_of_a_single_voter_replays_its_log_alone(
 }
 
 /* Its learners may have entries of the old term that it has lost. */
-static void test_nonvoting__a_single_voter_begins_a_new_term_when_it_starts(void **state)
+static void test_nonvoting__a_single_voter_begins_a_new_term_when_it_starts(void **)
 {
     struct cluster cluster;
     struct node *voter = &cluster.nodes[0];
     uint64_t term;
 
-    (void)state;
     form(&cluster, 2, 001);
     term = voter->consensus->raft.current_term;
     member_stop(voter);

@@ -52,9 +52,8 @@ static void *snapshot_open(void *data, uint64_t *index)
 }
 
 /* Three members, without heartbeats to help them. */
-static int set_up(void **state)
+static int set_up(void **)
 {
-    (void)state;
     memset(readers, 0, sizeof readers);
     cluster_open(&cluster);
     cluster.apply = apply;
@@ -69,9 +68,8 @@ static int set_up(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-    (void)state;
     cluster_close(&cluster);
     return 0;
 }
@@ -102,12 +100,11 @@ static bool is_published_everywhere(void *data)
     return readers[0].index >= *index && readers[1].index >= *index && readers[2].index >= *index;
 }
 
-static void test_pace__what_was_put_off_is_done_soon(void **state)
+static void test_pace__what_was_put_off_is_done_soon(void **)
 {
     const struct readers *leader = readers_of(leader_of(&cluster)->counter);
     uint64_t index = 0;
 
-    (void)state;
     for (uint64_t n = 1; n <= WRITES; n++) {
         index = write_number(n);
         assert_int_equal(leader->index, index);
@@ -125,11 +122,10 @@ static void seen_cb(struct read_index *read, enum error status, uint64_t index)
     read_done(read, status, index);
 }
 
-static void test_pace__a_read_sees_all_that_was_acknowledged(void **state)
+static void test_pace__a_read_sees_all_that_was_acknowledged(void **)
 {
     struct node *follower = follower_of(&cluster);
 
-    (void)state;
     for (uint64_t n = 1; n <= WRITES; n++) {
         uint64_t index = write_number(n);
         struct ask ask = {.read.data = follower->counter};
@@ -153,11 +149,10 @@ static void announced_cb(struct proposal *proposal, enum error status, uint64_t 
     proposed(proposal, is_told ? status : ERROR_UNAVAILABLE, index, result);
 }
 
-static void test_pace__an_announced_commit_is_sent_before_its_result(void **state)
+static void test_pace__an_announced_commit_is_sent_before_its_result(void **)
 {
     struct consensus *leader = leader_of(&cluster)->consensus;
 
-    (void)state;
     for (uint64_t n = 1; n <= WRITES; n++) {
         struct ask ask = {.proposal.data = leader};
 
@@ -168,23 +163,21 @@ static void test_pace__an_announced_commit_is_sent_before_its_result(void **stat
     }
 }
 
-static void test_pace__a_snapshot_has_the_held_entries(void **state)
+static void test_pace__a_snapshot_has_the_held_entries(void **)
 {
     struct node *follower = follower_of(&cluster);
     uint64_t n_snapshots = follower->counter->n_snapshots;
 
-    (void)state;
     assert_int_equal(consensus_snapshot(follower->consensus), OK);
     for (uint64_t n = 1; follower->counter->n_snapshots == n_snapshots; n++) {
         (void)write_number(n);
     }
 }
 
-static void test_pace__only_many_entries_make_a_log_busy(void **state)
+static void test_pace__only_many_entries_make_a_log_busy(void **)
 {
     struct consensus *consensus = follower_of(&cluster)->consensus;
 
-    (void)state;
     consensus->pace.n_entries = PACE_ENTRIES * consensus->heartbeat_ms;
     pace_tick(consensus);
     assert_true(consensus->pace.is_busy);

@@ -205,13 +205,11 @@ struct told {
     uint64_t term;
 };
 
-static enum error content_write(void *view, enum error (*sink)(void *sink_data, struct bytes piece),
-                                void *sink_data, struct reason *why)
+static enum error content_write(void *, enum error (*sink)(void *sink_data, struct bytes piece),
+                                void *sink_data, struct reason *)
 {
     static uint8_t content[3000];
 
-    (void)view;
-    (void)why;
     memset(content, 0xa5, sizeof content);
     return sink(sink_data, bytes_of(content, sizeof content));
 }
@@ -366,15 +364,13 @@ static void each_call(enum fault kind, unsigned step)
     assert_true(n > 20);
 }
 
-static void test_power__each_failing_call_stops_the_process(void **state)
+static void test_power__each_failing_call_stops_the_process(void **)
 {
-    (void)state;
     each_call(FAULT_EIO, EACH(2));
 }
 
-static void test_power__cut_at_each_call(void **state)
+static void test_power__cut_at_each_call(void **)
 {
-    (void)state;
     each_call(FAULT_CUT, EACH(1));
 }
 

@@ -61,13 +61,12 @@ static bool all_have_applied(void *data)
     return have_all;
 }
 
-static void test_replay__a_follower_goes_on_meanwhile(void **state)
+static void test_replay__a_follower_goes_on_meanwhile(void **)
 {
     struct cluster cluster;
     struct watch watch = {&cluster, {}, {}};
     struct node *follower;
 
-    (void)state;
     form(&cluster);
     follower = follower_of(&cluster);
     member_stop(follower);
@@ -79,13 +78,12 @@ static void test_replay__a_follower_goes_on_meanwhile(void **state)
 }
 
 /* Nobody knows what is committed, and whoever leads has to apply it all. */
-static void test_replay__a_leader_goes_on_meanwhile(void **state)
+static void test_replay__a_leader_goes_on_meanwhile(void **)
 {
     struct cluster cluster;
     struct watch watch = {&cluster, {}, {}};
     struct ask ask;
 
-    (void)state;
     form(&cluster);
     for (size_t i = 0; i < 3; i++) {
         member_stop(&cluster.nodes[i]);
@@ -127,14 +125,13 @@ static bool has_applied_all(void *data)
 }
 
 /* Nobody else comes back, and nobody can be elected. */
-static void test_replay__a_lone_member_shows_what_was_committed(void **state)
+static void test_replay__a_lone_member_shows_what_was_committed(void **)
 {
     struct consensus_status status;
     struct mark_watch watch;
     struct cluster cluster;
     struct node *node;
 
-    (void)state;
     form(&cluster);
     node = follower_of(&cluster);
     /* Not from the status, which is published later and may lack the last command. */
@@ -154,11 +151,10 @@ static void test_replay__a_lone_member_shows_what_was_committed(void **state)
 }
 
 /* The log is empty then until the snapshot is on the disk. */
-static void test_replay__the_leaders_snapshot_ends_it(void **state)
+static void test_replay__the_leaders_snapshot_ends_it(void **)
 {
     struct consensus consensus = {.life = LIFE_RUNNING};
 
-    (void)state;
     consensus.replay.committed = 5;
     consensus.raft.state = RAFT_FOLLOWER;
     consensus.raft.follower_state.current_leader.id = 2;
@@ -170,7 +166,7 @@ static void test_replay__the_leaders_snapshot_ends_it(void **state)
     assert_int_equal(consensus.raft.commit_index, 3);
 }
 
-static void test_replay__entries_that_wait_cannot_be_replaced(void **state)
+static void test_replay__entries_that_wait_cannot_be_replaced(void **)
 {
     struct raft_entry own[] = {{.term = 1}, {.term = 1}, {.term = 1}, {.term = 1}, {}};
     struct raft_entry sent[] = {{.term = 1}, {.term = 2}};
@@ -178,7 +174,6 @@ static void test_replay__entries_that_wait_cannot_be_replaced(void **state)
         .term = 2, .prev_log_index = 1, .prev_log_term = 1, .entries = sent, .n_entries = 2};
     struct consensus consensus = {.replay.committed = 3};
 
-    (void)state;
     consensus.raft.log = (struct raft_log){.entries = own, .size = 5, .back = 4};
     consensus.raft.commit_index = 1;
     consensus.raft.current_term = 2;

@@ -41,12 +41,11 @@ static uint64_t check(const struct log_salvaged *out)
     return out->loaded.n == 0 ? 0 : out->loaded.start_index + out->loaded.n - 1;
 }
 
-static void test_salvage__an_intact_log_is_read_whole(void **state)
+static void test_salvage__an_intact_log_is_read_whole(void **)
 {
     struct log_salvaged out;
     struct fixture f;
 
-    (void)state;
     fill(&f);
     salvage(&f, 0, &out);
     assert_int_equal(check(&out), ENTRIES);
@@ -60,13 +59,12 @@ static void test_salvage__an_intact_log_is_read_whole(void **state)
 }
 
 /* The rest can only be used by a state that has what is missing. */
-static void test_salvage__damage_ends_it_and_what_follows_is_for_newer_states(void **state)
+static void test_salvage__damage_ends_it_and_what_follows_is_for_newer_states(void **)
 {
     struct log_salvaged out;
     uint64_t before, after;
     struct fixture f;
 
-    (void)state;
     fill(&f);
     fixture_zero(&f, "log/segment-0000000000000002", 0, SEGMENT_HEADER_SIZE);
     salvage(&f, 0, &out);
@@ -93,13 +91,12 @@ static void test_salvage__damage_ends_it_and_what_follows_is_for_newer_states(vo
     storage_fixture_end(&f);
 }
 
-static void test_salvage__entries_before_the_damage_of_a_segment_count(void **state)
+static void test_salvage__entries_before_the_damage_of_a_segment_count(void **)
 {
     struct log_salvaged out;
     struct segment_header header = {};
     struct fixture f;
 
-    (void)state;
     storage_fixture_init(&f);
     segment_layout(f.entry_max, f.segment_size, &header);
     assert_int_equal(storage_fixture_open(&f), OK);
@@ -114,13 +111,12 @@ static void test_salvage__entries_before_the_damage_of_a_segment_count(void **st
     storage_fixture_end(&f);
 }
 
-static void test_salvage__changes_nothing(void **state)
+static void test_salvage__changes_nothing(void **)
 {
     struct log_salvaged out;
     char command[600];
     struct fixture f;
 
-    (void)state;
     fill(&f);
     fixture_zero(&f, "log/segment-0000000000000002", 0, SEGMENT_HEADER_SIZE);
     fixture_keep(&f, "before");
@@ -131,13 +127,12 @@ static void test_salvage__changes_nothing(void **state)
     storage_fixture_end(&f);
 }
 
-static void test_salvage__a_log_of_another_member_is_refused(void **state)
+static void test_salvage__a_log_of_another_member_is_refused(void **)
 {
     struct log_salvaged out;
     char path[256];
     struct fixture f;
 
-    (void)state;
     fill(&f);
     fixture_path(&f, "log", path);
     assert_int_equal(log_salvage(path, FIXTURE_CLUSTER, FIXTURE_ID + 1, 0, &out, NULL),

@@ -17,10 +17,9 @@
 static _Atomic uint64_t wrong_index;
 
 static enum error check(uint64_t index, enum error (*source)(void *, void *, size_t, size_t *),
-                        void *source_data, struct reason *why)
+                        void *, struct reason *why)
 {
     (void)source;
-    (void)source_data;
     return index == wrong_index ? (fail)(why, ERROR_CORRUPT, "its hash is wrong") : OK;
 }
 
@@ -86,12 +85,11 @@ static void take_snapshot(struct cluster *cluster, struct node *node)
     assert_true(cluster_wait(cluster, has_no_snapshot_under_way, node, WAIT_MS));
 }
 
-static void test_watch__a_member_that_is_behind_gets_a_new_snapshot(void **state)
+static void test_watch__a_member_that_is_behind_gets_a_new_snapshot(void **)
 {
     static void (*const damages[])(struct node *) = {flip_a_bit, truncate_it, spoil_the_content};
     struct cluster cluster;
 
-    (void)state;
     cluster_open(&cluster);
     cluster.snapshot_trailing = 2;
     /* Another leader would send its own intact log, and the damage would not be noticed. */
@@ -170,9 +168,8 @@ static void replace_without_a_quorum(bool has_later_entry)
     cluster_close(&cluster);
 }
 
-static void test_watch__a_member_without_a_quorum_replaces_it_and_keeps_the_one_before(void **state)
+static void test_watch__a_member_without_a_quorum_replaces_it_and_keeps_the_one_before(void **)
 {
-    (void)state;
     replace_without_a_quorum(false);
     replace_without_a_quorum(true);
 }
@@ -207,12 +204,11 @@ static void adapt_to_delete(struct machine *machine)
     machine->snapshot_write = delete_and_write;
 }
 
-static void test_put__a_member_survives_the_deletion_of_a_snapshot_that_it_writes(void **state)
+static void test_put__a_member_survives_the_deletion_of_a_snapshot_that_it_writes(void **)
 {
     struct cluster cluster;
     struct node *node;
 
-    (void)state;
     cluster_open(&cluster);
     cluster.adapt = adapt_to_delete;
     cluster_form(&cluster, 1);
@@ -226,13 +222,12 @@ static void test_put__a_member_survives_the_deletion_of_a_snapshot_that_it_write
     cluster_close(&cluster);
 }
 
-static void test_reject__the_next_start_uses_the_snapshot_before(void **state)
+static void test_reject__the_next_start_uses_the_snapshot_before(void **)
 {
     struct cluster cluster;
     struct node *node;
     uint64_t intact;
 
-    (void)state;
     cluster_open(&cluster);
     cluster.adapt = adapt;
     cluster_form(&cluster, 1);

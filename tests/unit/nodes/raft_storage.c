@@ -16,12 +16,11 @@
 
 /* --- bootstrap ------------------------------------------------------------------------------- */
 
-static void test_storage__bootstrap(void **state)
+static void test_storage__bootstrap(void **)
 {
     struct raft_configuration configuration, decoded;
     struct fixture f;
 
-    (void)state;
     storage_fixture_init(&f);
     fixture_configuration(&configuration);
     assert_int_equal(fixture_open_only(&f), OK);
@@ -56,13 +55,12 @@ static void test_storage__bootstrap(void **state)
     storage_fixture_end(&f);
 }
 
-static void test_configuration_decode__hostile_bytes(void **state)
+static void test_configuration_decode__hostile_bytes(void **)
 {
     struct raft_configuration configuration;
     struct raft_buffer encoded;
     struct reason why;
 
-    (void)state;
     fixture_configuration(&configuration);
     assert_int_equal(raft_configuration_encode(&configuration, &encoded), 0);
     raft_configuration_close(&configuration);
@@ -193,13 +191,12 @@ static int full_disk_in_namespace(const char *directory)
     return 0;
 }
 
-static void test_storage__full_disk(void **state)
+static void test_storage__full_disk(void **)
 {
     struct fixture f;
     pid_t child;
     int status;
 
-    (void)state;
     storage_fixture_init(&f);
     child = fork();
     assert_true(child >= 0);
@@ -216,14 +213,13 @@ static void test_storage__full_disk(void **state)
     assert_int_equal(WEXITSTATUS(status), 0);
 }
 
-static void test_storage__entries_of_any_size(void **state)
+static void test_storage__entries_of_any_size(void **)
 {
     static const size_t sizes[] = {0, 1, 7, 8, 3999, 4000};
     struct raft_entry entries[6];
     struct fixture_append *append = calloc(1, sizeof *append);
     struct fixture f;
 
-    (void)state;
     assert_non_null(append);
     storage_fixture_init(&f);
     assert_int_equal(storage_fixture_open(&f), OK);

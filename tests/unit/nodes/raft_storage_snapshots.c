@@ -108,14 +108,13 @@ static void wait_gone(struct fixture *f, unsigned number)
     assert_false(segment_exists(f, number));
 }
 
-static void test_storage__snapshot_and_trim(void **state)
+static void test_storage__snapshot_and_trim(void **)
 {
     struct content content = {.size = 700000, .seed = 3}, empty = {.size = 0};
     struct storage_status status;
     uint64_t index, term;
     struct fixture f;
 
-    (void)state;
     storage_fixture_init(&f);
     assert_int_equal(storage_fixture_open(&f), OK);
     storage_set_term(f.storage, 2);
@@ -149,12 +148,11 @@ static void test_storage__snapshot_and_trim(void **state)
     storage_fixture_end(&f);
 }
 
-static void test_storage__snapshot_that_fails_is_not_there(void **state)
+static void test_storage__snapshot_that_fails_is_not_there(void **)
 {
     struct content content = {.size = 5000, .error = ERROR_INVALID};
     struct fixture f;
 
-    (void)state;
     storage_fixture_init(&f);
     assert_int_equal(storage_fixture_open(&f), OK);
     fixture_fill(&f, 1, 20, 1);
@@ -171,13 +169,12 @@ static void test_storage__snapshot_that_fails_is_not_there(void **state)
 #define SNAPSHOT_20 "snapshots/snapshot-0000000000000014-0000000000000001"
 
 /* Damage of the newest snapshot: the one before and the log make up for it, or it is refused. */
-static void test_storage__damaged_snapshot(void **state)
+static void test_storage__damaged_snapshot(void **)
 {
     struct content content = {.size = 600, .seed = 1};
     uint64_t size;
     struct fixture f;
 
-    (void)state;
     storage_fixture_init(&f);
     assert_int_equal(storage_fixture_open(&f), OK);
     fixture_fill(&f, 1, 30, 1);
@@ -206,13 +203,12 @@ static void test_storage__damaged_snapshot(void **state)
 }
 
 /* The log begins behind what is left of the snapshots: a hole. */
-static void test_storage__no_snapshot_for_a_trimmed_log(void **state)
+static void test_storage__no_snapshot_for_a_trimmed_log(void **)
 {
     struct content content = {.size = 600, .seed = 1};
     struct fixture f;
     char path[256];
 
-    (void)state;
     storage_fixture_init(&f);
     assert_int_equal(storage_fixture_open(&f), OK);
     storage_set_term(f.storage, 1);
@@ -267,9 +263,8 @@ static void copy_twice(struct fixture *f, uint64_t n_copied, unsigned *n_old)
 }
 
 /* The old segments end with a gap, or directly before the others but too early. */
-static void test_storage__segments_of_an_earlier_copy_are_dropped(void **state)
+static void test_storage__segments_of_an_earlier_copy_are_dropped(void **)
 {
-    (void)state;
     for (uint64_t n_copied = 50; n_copied <= 650; n_copied += 200) {
         char snapshot[256];
         struct fixture f;
@@ -294,13 +289,12 @@ static void test_storage__segments_of_an_earlier_copy_are_dropped(void **state)
 }
 
 /* A gap that the snapshot does not reach over is damage. */
-static void test_storage__a_gap_after_the_snapshot_is_refused(void **state)
+static void test_storage__a_gap_after_the_snapshot_is_refused(void **)
 {
     struct content content = {.size = 600, .seed = 1};
     struct fixture f;
     char path[256];
 
-    (void)state;
     storage_fixture_init(&f);
     assert_int_equal(storage_fixture_open(&f), OK);
     storage_set_term(f.storage, 1);
@@ -379,12 +373,11 @@ static void leader_with_snapshot(struct fixture *leader, struct content *content
     assert_int_equal(put(leader, 90, 2, 5, content), OK);
 }
 
-static void test_storage__install_from_a_peer(void **state)
+static void test_storage__install_from_a_peer(void **)
 {
     struct content content = {.size = 300000, .seed = 9};
     struct fixture leader, f;
 
-    (void)state;
     leader_with_snapshot(&leader, &content);
     storage_fixture_init(&f);
     assert_int_equal(storage_fixture_open(&f), OK);
@@ -407,14 +400,13 @@ static void test_storage__install_from_a_peer(void **state)
 
 /* After a crash between the two, the member would have a snapshot of a term that it does not know.
  */
-static void test_storage__an_install_waits_for_its_term(void **state)
+static void test_storage__an_install_waits_for_its_term(void **)
 {
     struct content content = {.size = 3000, .seed = 9};
     struct storage_snapshot request;
     struct fixture leader, f;
     unsigned before;
 
-    (void)state;
     leader_with_snapshot(&leader, &content);
     storage_fixture_init(&f);
     assert_int_equal(storage_fixture_open(&f), OK);
@@ -433,13 +425,12 @@ static void test_storage__an_install_waits_for_its_term(void **state)
 
 /* Crash points of an installation: the file not renamed yet; renamed, with the log still as it was
  * (behind the snapshot, beyond it with another term, beyond it with the same); restarted. */
-static void test_storage__install_crash_at_each_step(void **state)
+static void test_storage__install_crash_at_each_step(void **)
 {
     struct content content = {.size = 3000, .seed = 9};
     struct fixture leader, f;
     char from[256], to[256];
 
-    (void)state;
     leader_with_snapshot(&leader, &content);
     for (unsigned n = 30; n <= 130; n += 100) {
         for (uint64_t term = 1; term <= 2; term++) {
@@ -487,13 +478,12 @@ static void test_storage__install_crash_at_each_step(void **state)
     storage_fixture_end(&leader);
 }
 
-static void test_storage__appends_before_an_install_are_called_back_first(void **state)
+static void test_storage__appends_before_an_install_are_called_back_first(void **)
 {
     struct content content = {.size = 300, .seed = 9};
     struct storage_snapshot request;
     struct fixture leader, f;
 
-    (void)state;
     leader_with_snapshot(&leader, &content);
     storage_fixture_init(&f);
     assert_int_equal(storage_fixture_open(&f), OK);

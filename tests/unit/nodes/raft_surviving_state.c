@@ -91,7 +91,7 @@ static void path_of(const struct node *node, const char *name, char out[256])
     snprintf(out, 256, "%s/%s", node->directory, name);
 }
 
-static void test_surviving_state__have_all_and_say_what_is_doubtful(void **state)
+static void test_surviving_state__have_all_and_say_what_is_doubtful(void **)
 {
     struct counter *counter = memory_zero(sizeof *counter);
     struct surviving_state surviving;
@@ -101,7 +101,6 @@ static void test_surviving_state__have_all_and_say_what_is_doubtful(void **state
     struct seen seen;
     char path[256];
 
-    (void)state;
     node = form(&cluster, 0);
     assert_int_equal(read_surviving_state(node, counter, &surviving, &seen), OK);
     assert_int_equal(counter->n, ENTRIES);
@@ -128,7 +127,7 @@ static void test_surviving_state__have_all_and_say_what_is_doubtful(void **state
 }
 
 /* After a clean stop. What says which node has most must not depend on that. */
-static void test_surviving_state__tell_the_same_of_a_machine_that_has_all(void **state)
+static void test_surviving_state__tell_the_same_of_a_machine_that_has_all(void **)
 {
     const unsigned thresholds[] = {0, 16};
     struct counter *counter = memory_zero(sizeof *counter);
@@ -137,7 +136,6 @@ static void test_surviving_state__tell_the_same_of_a_machine_that_has_all(void *
     struct node *node;
     struct seen seen;
 
-    (void)state;
     for (size_t i = 0; i < 2; i++) {
         node = form(&cluster, thresholds[i]);
         assert_int_equal(read_surviving_state(node, counter, &first, &seen), OK);
@@ -158,7 +156,7 @@ static void test_surviving_state__tell_the_same_of_a_machine_that_has_all(void *
     free(counter);
 }
 
-static void test_surviving_state__begin_with_the_snapshot(void **state)
+static void test_surviving_state__begin_with_the_snapshot(void **)
 {
     struct counter *counter = memory_zero(sizeof *counter);
     struct surviving_state surviving;
@@ -166,7 +164,6 @@ static void test_surviving_state__begin_with_the_snapshot(void **state)
     struct node *node;
     struct seen seen;
 
-    (void)state;
     node = form(&cluster, 16);
     assert_int_equal(read_surviving_state(node, counter, &surviving, &seen), OK);
     assert_int_equal(counter->n, ENTRIES);
@@ -176,7 +173,7 @@ static void test_surviving_state__begin_with_the_snapshot(void **state)
     cluster_close(&cluster);
 }
 
-static void test_surviving_state__damage_is_told_and_what_is_before_it_kept(void **state)
+static void test_surviving_state__damage_is_told_and_what_is_before_it_kept(void **)
 {
     struct counter *counter = memory_zero(sizeof *counter);
     struct segment_header header = {};
@@ -189,7 +186,6 @@ static void test_surviving_state__damage_is_told_and_what_is_before_it_kept(void
     char path[256];
     int fd;
 
-    (void)state;
     node = form(&cluster, 0);
     assert_int_equal(read_surviving_state(node, counter, &surviving, &seen), OK);
     path_of(node, "log", path);
@@ -212,7 +208,7 @@ static void test_surviving_state__damage_is_told_and_what_is_before_it_kept(void
 }
 
 /* The member was sent a snapshot, and stopped before its log began anew after it. */
-static void test_surviving_state__entries_that_a_snapshot_has_overtaken_are_left_out(void **state)
+static void test_surviving_state__entries_that_a_snapshot_has_overtaken_are_left_out(void **)
 {
     struct surviving_state_founder founder = {.cluster = CLUSTER_ID, .id = 9, .term = 99};
     struct counter *counter = memory_zero(sizeof *counter);
@@ -222,7 +218,6 @@ static void test_surviving_state__entries_that_a_snapshot_has_overtaken_are_left
     struct node *node;
     struct seen seen;
 
-    (void)state;
     node = form(&cluster, 0);
     assert_int_equal(read_surviving_state(node, counter, &surviving, &seen), OK);
     assert_true(surviving.last_index > 50);
@@ -276,14 +271,13 @@ static enum error read_before(const struct node *node, struct counter *counter, 
 }
 
 /* For every entry, with and without snapshots: each command is either applied or listed. */
-static void test_surviving_state__stop_before_any_entry(void **state)
+static void test_surviving_state__stop_before_any_entry(void **)
 {
     struct counter *counter = memory_zero(sizeof *counter);
     struct surviving_state all, surviving;
     struct cluster cluster;
     struct seen seen;
 
-    (void)state;
     for (unsigned threshold = 0; threshold <= 16; threshold += 16) {
         struct node *node = form(&cluster, threshold);
 
@@ -315,7 +309,7 @@ static void rename_part(const struct node *node, const char *from, const char *t
 }
 
 /* Each combination of the machine's own state, the snapshots and the log. */
-static void test_surviving_state__the_newest_source_is_enough(void **state)
+static void test_surviving_state__the_newest_source_is_enough(void **)
 {
     struct counter *full = memory_zero(sizeof *full), *counter = memory_zero(sizeof *counter);
     struct surviving_state all, surviving;
@@ -325,7 +319,6 @@ static void test_surviving_state__the_newest_source_is_enough(void **state)
     struct seen seen;
     char path[256];
 
-    (void)state;
     node = form(&cluster, 16);
     assert_int_equal(read_surviving_state(node, full, &all, &seen), OK);
     path_of(node, "snapshots", path);
@@ -369,7 +362,7 @@ static bool leads(void *data)
     return status.role == ROLE_LEADER && status.has_quorum;
 }
 
-static void test_surviving_state__a_new_log_begins_with_them(void **state)
+static void test_surviving_state__a_new_log_begins_with_them(void **)
 {
     struct surviving_state_founder founder = {.cluster = CLUSTER_ID, .id = 9};
     struct counter *counter = memory_zero(sizeof *counter);
@@ -380,7 +373,6 @@ static void test_surviving_state__a_new_log_begins_with_them(void **state)
     struct seen seen;
     struct ask ask;
 
-    (void)state;
     node = form(&cluster, 0);
     assert_int_equal(read_surviving_state(node, counter, &surviving, &seen), OK);
     new = cluster_add(&cluster, 9, NULL);

@@ -260,16 +260,14 @@ static void stranger_ended(struct stream *stream)
     stream_close(stream);
 }
 
-static void stranger_drained(struct stream *stream)
+static void stranger_drained(struct stream *)
 {
-    (void)stream;
 }
 
-static void stranger_closed(struct stream *stream, enum error why, const char *text)
+static void stranger_closed(struct stream *stream, enum error, const char *text)
 {
     struct stranger *stranger = container_of(stream, struct stranger, stream);
 
-    (void)why;
     stranger->closed = true;
     snprintf(stranger->text, sizeof stranger->text, "%s", text);
 }

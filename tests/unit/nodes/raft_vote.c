@@ -9,11 +9,10 @@
 
 #define SLOT_B 4096
 
-static void test_vote__term_and_vote_come_back(void **state)
+static void test_vote__term_and_vote_come_back(void **)
 {
     struct fixture f;
 
-    (void)state;
     storage_fixture_init(&f);
     assert_int_equal(storage_fixture_open(&f), OK);
     assert_int_equal(f.term, 0);
@@ -33,14 +32,13 @@ static void test_vote__term_and_vote_come_back(void **state)
 }
 
 /* The sequence number counts the updates of the file. */
-static void test_vote__is_stored_with_its_term_and_before_later_entries(void **state)
+static void test_vote__is_stored_with_its_term_and_before_later_entries(void **)
 {
     uint8_t slot[32];
     struct fixture f;
     char path[256];
     int fd;
 
-    (void)state;
     storage_fixture_init(&f);
     assert_int_equal(storage_fixture_open(&f), OK);
     storage_set_term(f.storage, 4);
@@ -59,11 +57,10 @@ static void test_vote__is_stored_with_its_term_and_before_later_entries(void **s
 }
 
 /* Any one damage leaves the newest promise, whichever copy it hits. */
-static void test_vote__one_flipped_bit_changes_nothing(void **state)
+static void test_vote__one_flipped_bit_changes_nothing(void **)
 {
     struct fixture f;
 
-    (void)state;
     storage_fixture_init(&f);
     assert_int_equal(storage_fixture_open(&f), OK);
     storage_set_term(f.storage, 4);
@@ -83,14 +80,13 @@ static void test_vote__one_flipped_bit_changes_nothing(void **state)
 
 /* What a crash inside an update leaves: the first copy torn at any byte, or new and the second one
  * torn or old. The update had not returned, so either promise is right, but never a third. */
-static void test_vote__torn_update(void **state)
+static void test_vote__torn_update(void **)
 {
     struct fixture f;
     uint8_t old[SLOT_B], new[SLOT_B];
     char path[256];
     int fd;
 
-    (void)state;
     storage_fixture_init(&f);
     assert_int_equal(storage_fixture_open(&f), OK);
     storage_set_term(f.storage, 4);
@@ -118,11 +114,10 @@ static void test_vote__torn_update(void **state)
     storage_fixture_end(&f);
 }
 
-static void test_vote__two_damages_are_refused(void **state)
+static void test_vote__two_damages_are_refused(void **)
 {
     struct fixture f;
 
-    (void)state;
     storage_fixture_init(&f);
     assert_int_equal(storage_fixture_open(&f), OK);
     storage_set_term(f.storage, 4);
@@ -135,14 +130,13 @@ static void test_vote__two_damages_are_refused(void **state)
 }
 
 /* Both copies are intact, but the second is newer: nothing that this program does leaves that. */
-static void test_vote__contradiction_is_refused(void **state)
+static void test_vote__contradiction_is_refused(void **)
 {
     struct fixture f;
     uint8_t old[SLOT_B];
     char path[256];
     int fd;
 
-    (void)state;
     storage_fixture_init(&f);
     assert_int_equal(storage_fixture_open(&f), OK);
     storage_set_term(f.storage, 4);
@@ -158,12 +152,11 @@ static void test_vote__contradiction_is_refused(void **state)
     storage_fixture_end(&f);
 }
 
-static void test_vote__older_than_the_log_is_refused(void **state)
+static void test_vote__older_than_the_log_is_refused(void **)
 {
     struct fixture f;
     char path[256], kept[256];
 
-    (void)state;
     storage_fixture_init(&f);
     assert_int_equal(storage_fixture_open(&f), OK);
     fixture_fill(&f, 1, 1, 4);
@@ -196,7 +189,7 @@ static void set_version(const struct fixture *f, const char *name, uint32_t vers
 }
 
 /* After a downgrade: a member must not give itself up for that. */
-static void test_vote__a_newer_format_is_no_damage(void **state)
+static void test_vote__a_newer_format_is_no_damage(void **)
 {
     static const struct {
         const char *name;
@@ -204,7 +197,6 @@ static void test_vote__a_newer_format_is_no_damage(void **state)
     } files[] = {{"log/vote", 72}, {"log/segment-0000000000000001", 104}};
     struct fixture f;
 
-    (void)state;
     storage_fixture_init(&f);
     assert_int_equal(storage_fixture_open(&f), OK);
     fixture_fill(&f, 1, 1, 4);
@@ -221,14 +213,13 @@ static void test_vote__a_newer_format_is_no_damage(void **state)
     storage_fixture_end(&f);
 }
 
-static void test_vote__of_another_member_or_cluster(void **state)
+static void test_vote__of_another_member_or_cluster(void **)
 {
     struct storage_options options;
     struct storage *other;
     struct reason why;
     struct fixture f;
 
-    (void)state;
     storage_fixture_init(&f);
     assert_int_equal(storage_fixture_open(&f), OK);
     options = (struct storage_options){

@@ -91,11 +91,10 @@ static void assert_cas(struct catalog_fixture *fixture, const char *expected, co
     fixture_hash(fixture, hash);
 }
 
-static void test_ca_replace__keeps_the_former_ones(void **state)
+static void test_ca_replace__keeps_the_former_ones(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     create(&fixture);
     assert_int_equal(replace(&fixture, "ca 0", 1), ERROR_UNSUPPORTED);
     fixture_set_level(&fixture, LEVEL_6);
@@ -123,7 +122,7 @@ static void test_ca_replace__keeps_the_former_ones(void **state)
     fixture_release(&fixture);
 }
 
-static void test_ca_forget__waits_for_every_member(void **state)
+static void test_ca_forget__waits_for_every_member(void **)
 {
     const struct member_record second = {
         .id = 2, .name = text_of("node-2"), .raft_address = text_of("127.0.0.1:7")};
@@ -131,7 +130,6 @@ static void test_ca_forget__waits_for_every_member(void **state)
     struct buffer command;
     struct command_id id;
 
-    (void)state;
     create(&fixture);
     fixture_set_level(&fixture, LEVEL_6);
     assert_int_equal(forget(&fixture, false), ERROR_NOT_FOUND);
@@ -156,7 +154,7 @@ static void test_ca_forget__waits_for_every_member(void **state)
     fixture_release(&fixture);
 }
 
-static void test_member_certificates__go_with_the_member(void **state)
+static void test_member_certificates__go_with_the_member(void **)
 {
     struct member_certificates told;
     struct catalog_fixture fixture;
@@ -166,7 +164,6 @@ static void test_member_certificates__go_with_the_member(void **state)
     struct buffer command;
     struct command_id id;
 
-    (void)state;
     create(&fixture);
     fixture_set_level(&fixture, LEVEL_6);
     assert_int_equal(tell(&fixture, 7, "ca 0"), ERROR_NOT_FOUND);
@@ -189,14 +186,13 @@ static void test_member_certificates__go_with_the_member(void **state)
 }
 
 static void apply_clear(const struct command_context *context, struct unpacker *body,
-                        struct outcome *outcome)
+                        struct outcome *)
 {
-    (void)outcome;
     assert_true(unpack_nil(body));
     certificates_clear(context->txn);
 }
 
-static void test_certificates_clear__leaves_the_present_ca(void **state)
+static void test_certificates_clear__leaves_the_present_ca(void **)
 {
     static const struct command_row row = {(enum command_kind)99, "clear", apply_clear, 0, NULL};
     struct catalog_fixture fixture;
@@ -204,7 +200,6 @@ static void test_certificates_clear__leaves_the_present_ca(void **state)
     struct command_id id;
     struct catalog_txn txn;
 
-    (void)state;
     create(&fixture);
     fixture_set_level(&fixture, LEVEL_6);
     assert_int_equal(replace(&fixture, "ca 0", 1), OK);
@@ -225,12 +220,11 @@ static void test_certificates_clear__leaves_the_present_ca(void **state)
 }
 
 /* An id of zeros says that the member's certificate is from some former CA. */
-static void test_ca_replace__waits_for_an_unknown_ca_only_if_one_must_go(void **state)
+static void test_ca_replace__waits_for_an_unknown_ca_only_if_one_must_go(void **)
 {
     const struct member_certificates unknown = {.peers = {1000, 2000}};
     struct catalog_fixture fixture;
 
-    (void)state;
     create(&fixture);
     fixture_set_level(&fixture, LEVEL_6);
     assert_int_equal(RUN_AS_ADMIN(&fixture, command_member_certificates, 1, &unknown), OK);

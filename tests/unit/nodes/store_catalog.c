@@ -22,7 +22,7 @@
 #include <lmdb.h>
 #include <sys/wait.h>
 
-static void test_catalog__image_is_read_back(void **state)
+static void test_catalog__image_is_read_back(void **)
 {
     struct catalog_fixture fixture;
     struct manifest_record manifest;
@@ -32,7 +32,6 @@ static void test_catalog__image_is_read_back(void **state)
     struct digest digest;
     char hash[65];
 
-    (void)state;
     fixture_init(&fixture);
     digest = fixture_image(&fixture, "dev/shop/web", "one", "v1");
     catalog_read(fixture.catalog, &txn);
@@ -145,14 +144,13 @@ static uint64_t body_number(const struct catalog_fixture *fixture)
 }
 
 /* An entry that does not fit the map could not be applied by anybody: none is to come so far. */
-static void test_catalog__has_no_room_near_the_end_of_its_map(void **state)
+static void test_catalog__has_no_room_near_the_end_of_its_map(void **)
 {
     const size_t kept = (size_t)1 << 20;
     struct catalog_fixture fixture;
     char name[16];
     int i;
 
-    (void)state;
     fixture_init(&fixture);
     catalog_keep_ahead(fixture.catalog, kept);
     assert_true(catalog_has_room(fixture.catalog));
@@ -182,14 +180,13 @@ static uint64_t audit_count(struct catalog_fixture *fixture)
     return count;
 }
 
-static void test_apply__repeated_id_applies_once(void **state)
+static void test_apply__repeated_id_applies_once(void **)
 {
     struct catalog_fixture fixture;
     struct command_id id = {{7}};
     struct buffer command, first;
     char before[65];
 
-    (void)state;
     fixture_init(&fixture);
     fixture_add_rows(&fixture, test_rows, 3);
     catalog_close(fixture.catalog);
@@ -211,7 +208,7 @@ static void test_apply__repeated_id_applies_once(void **state)
     fixture_release(&fixture);
 }
 
-static void test_apply__repetition_in_one_entry(void **state)
+static void test_apply__repetition_in_one_entry(void **)
 {
     struct catalog_fixture fixture;
     struct command_id id = {{9}};
@@ -220,7 +217,6 @@ static void test_apply__repetition_in_one_entry(void **state)
     struct catalog_entry entry = {.index = 1, .term = 1, .time_ms = 1, .commands = views, .n = 3};
     size_t i;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_add_rows(&fixture, test_rows, 3);
     catalog_close(fixture.catalog);
@@ -241,12 +237,11 @@ static void test_apply__repetition_in_one_entry(void **state)
     fixture_release(&fixture);
 }
 
-static void test_apply__failure_leaves_no_change(void **state)
+static void test_apply__failure_leaves_no_change(void **)
 {
     struct catalog_fixture fixture;
     char hash[65];
 
-    (void)state;
     fixture_init(&fixture);
     fixture_add_rows(&fixture, test_rows, 3);
     catalog_close(fixture.catalog);
@@ -263,12 +258,11 @@ static void test_apply__failure_leaves_no_change(void **state)
 }
 
 /* Members of two versions may word a refusal differently: their states are the same. */
-static void test_apply__words_of_a_refusal_are_no_state(void **state)
+static void test_apply__words_of_a_refusal_are_no_state(void **)
 {
     static const char *const refusals[] = {"it is too late", "too late"};
     char hashes[2][65];
 
-    (void)state;
     for (size_t i = 0; i < 2; i++) {
         struct catalog_fixture fixture;
 
@@ -286,12 +280,11 @@ static void test_apply__words_of_a_refusal_are_no_state(void **state)
     assert_string_equal(hashes[0], hashes[1]);
 }
 
-static void test_apply__time_never_runs_backwards(void **state)
+static void test_apply__time_never_runs_backwards(void **)
 {
     struct catalog_fixture fixture;
     uint64_t first;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_add_rows(&fixture, test_rows, 3);
     catalog_close(fixture.catalog);
@@ -310,7 +303,7 @@ static void test_apply__time_never_runs_backwards(void **state)
     fixture_release(&fixture);
 }
 
-static void test_apply__garbage_is_refused(void **state)
+static void test_apply__garbage_is_refused(void **)
 {
     static const char *const garbage[] = {"",
                                           "\xc0",
@@ -325,7 +318,6 @@ static void test_apply__garbage_is_refused(void **state)
     char hash[65];
     size_t i;
 
-    (void)state;
     fixture_init(&fixture);
     for (i = 0; i < sizeof garbage / sizeof garbage[0]; i++) {
         command = fixture_command();
@@ -367,13 +359,12 @@ static int apply_in_child(struct catalog_fixture *fixture, struct buffer *comman
     return WEXITSTATUS(status);
 }
 
-static void test_apply__unknown_kind_or_version_stops(void **state)
+static void test_apply__unknown_kind_or_version_stops(void **)
 {
     struct catalog_fixture fixture;
     struct command_id id = {{1}};
     struct buffer command;
 
-    (void)state;
     fixture_init(&fixture);
     command = simple_command((enum command_kind)999, &id);
     assert_int_equal(apply_in_child(&fixture, &command), EXIT_FAIL_STOP);
@@ -383,7 +374,7 @@ static void test_apply__unknown_kind_or_version_stops(void **state)
     fixture_release(&fixture);
 }
 
-static void test_apply__old_results_are_let_go(void **state)
+static void test_apply__old_results_are_let_go(void **)
 {
     enum { N = 1000, ENTRIES = 67 }; /* Somewhat more than 65,536 commands. */
     struct catalog_fixture fixture;
@@ -395,7 +386,6 @@ static void test_apply__old_results_are_let_go(void **state)
     char hash[65];
     size_t i;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_add_rows(&fixture, test_rows, 3);
     catalog_close(fixture.catalog);
@@ -427,13 +417,12 @@ static void test_apply__old_results_are_let_go(void **state)
 }
 
 /* Readers see none of them or all, and the state is that of entries on their own. */
-static void test_apply__entries_that_follow_each_other(void **state)
+static void test_apply__entries_that_follow_each_other(void **)
 {
     struct catalog_fixture alone, together;
     struct catalog_txn txn;
     char left[65], right[65];
 
-    (void)state;
     fixture_init(&alone);
     fixture_init(&together);
     together.is_followed = true;
@@ -456,12 +445,11 @@ static void test_apply__entries_that_follow_each_other(void **state)
 
 /* --- opening --------------------------------------------------------------------------------- */
 
-static void test_open__after_a_clean_stop(void **state)
+static void test_open__after_a_clean_stop(void **)
 {
     struct catalog_fixture fixture;
     char before[65], after[65];
 
-    (void)state;
     fixture_init(&fixture);
     fixture_image(&fixture, "dev/a", "one", "v1");
     fixture_hash(&fixture, before);
@@ -473,13 +461,12 @@ static void test_open__after_a_clean_stop(void **state)
     fixture_release(&fixture);
 }
 
-static void test_open__after_anything_else_is_empty(void **state)
+static void test_open__after_anything_else_is_empty(void **)
 {
     struct catalog_fixture fixture;
     struct catalog_txn txn;
     char path[128];
 
-    (void)state;
     fixture_init(&fixture);
     fixture_image(&fixture, "dev/a", "one", "v1");
     catalog_close(fixture.catalog);
@@ -494,12 +481,11 @@ static void test_open__after_anything_else_is_empty(void **state)
 }
 
 /* The marker is gone while the catalog is open: a crash at any moment is an unclean stop. */
-static void test_open__marker_is_gone_while_open(void **state)
+static void test_open__marker_is_gone_while_open(void **)
 {
     struct catalog_fixture fixture;
     char path[128];
 
-    (void)state;
     fixture_init(&fixture);
     snprintf(path, sizeof path, "%s/clean", fixture.directory);
     assert_int_not_equal(access(path, F_OK), 0);
@@ -510,13 +496,12 @@ static void test_open__marker_is_gone_while_open(void **state)
     fixture_release(&fixture);
 }
 
-static void test_open__wrong_marker_or_damage_rebuilds(void **state)
+static void test_open__wrong_marker_or_damage_rebuilds(void **)
 {
     struct catalog_fixture fixture;
     char path[128];
     FILE *file;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_image(&fixture, "dev/a", "one", "v1");
     catalog_close(fixture.catalog);
@@ -539,14 +524,13 @@ static void test_open__wrong_marker_or_damage_rebuilds(void **state)
 }
 
 /* One bit of the file, wherever it is: it would answer in our name. */
-static void test_open__a_catalog_that_changed_on_the_disk_is_rebuilt(void **state)
+static void test_open__a_catalog_that_changed_on_the_disk_is_rebuilt(void **)
 {
     struct catalog_fixture fixture;
     char path[128];
     FILE *file;
     int byte;
 
-    (void)state;
     fixture_init(&fixture);
     for (long at = 100; at < 60000; at += 9973) {
         fixture.index = 0;

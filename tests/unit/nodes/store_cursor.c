@@ -11,11 +11,10 @@
 static struct catalog_fixture fixture;
 static struct catalog_txn txn;
 
-static int set_up(void **state)
+static int set_up(void **)
 {
     static const char *const names[] = {"b/2", "a", "c", "b0", "b/1", "b"};
 
-    (void)state;
     fixture_init(&fixture);
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         (void)fixture_image(&fixture, names[i], "one", "v1");
@@ -24,9 +23,8 @@ static int set_up(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-    (void)state;
     catalog_read_end(&txn);
     fixture_end(&fixture);
     return 0;
@@ -48,9 +46,8 @@ static const char *keys_of(struct table_cursor cursor)
 
 #define KEYS(open, ...) keys_of(open(&txn, TABLE_REPOSITORIES, __VA_ARGS__))
 
-static void test_cursor__begins_at_a_key_or_after_it(void **state)
+static void test_cursor__begins_at_a_key_or_after_it(void **)
 {
-    (void)state;
     assert_string_equal(KEYS(table_cursor, BYTES_NONE, 0), "a b b/1 b/2 b0 c ");
     assert_string_equal(KEYS(table_cursor, text_of("b0"), 0), "b0 c ");
     assert_string_equal(KEYS(table_cursor, text_of("d"), 0), "");
@@ -60,9 +57,8 @@ static void test_cursor__begins_at_a_key_or_after_it(void **state)
     assert_string_equal(KEYS(table_cursor_after, text_of("c"), 0), "");
 }
 
-static void test_cursor__ends_with_its_prefix(void **state)
+static void test_cursor__ends_with_its_prefix(void **)
 {
-    (void)state;
     assert_string_equal(KEYS(table_cursor_under, text_of("b")), "b b/1 b/2 b0 ");
     assert_string_equal(KEYS(table_cursor_under, text_of("b/")), "b/1 b/2 ");
     assert_string_equal(KEYS(table_cursor_under, text_of("a/")), "");
@@ -70,18 +66,16 @@ static void test_cursor__ends_with_its_prefix(void **state)
     assert_string_equal(KEYS(table_cursor_after, text_of("b/2"), 1), "b0 ");
 }
 
-static void test_cursor__a_page_may_follow_any_key(void **state)
+static void test_cursor__a_page_may_follow_any_key(void **)
 {
-    (void)state;
     assert_string_equal(KEYS(table_cursor_page, text_of("b/"), BYTES_NONE), "b/1 b/2 ");
     assert_string_equal(KEYS(table_cursor_page, text_of("b/"), text_of("a")), "b/1 b/2 ");
     assert_string_equal(KEYS(table_cursor_page, text_of("b/"), text_of("b/1")), "b/2 ");
     assert_string_equal(KEYS(table_cursor_page, text_of("b/"), text_of("b0")), "");
 }
 
-static void test_cursor__goes_backwards(void **state)
+static void test_cursor__goes_backwards(void **)
 {
-    (void)state;
     assert_string_equal(KEYS(table_cursor_back, text_of("b/2"), 0), "b/1 b a ");
     assert_string_equal(KEYS(table_cursor_back, text_of("b/3"), 2), "b/2 b/1 ");
     assert_string_equal(KEYS(table_cursor_back, text_of("a"), 0), "");
@@ -91,11 +85,10 @@ static void test_cursor__goes_backwards(void **state)
     assert_string_equal(KEYS(table_cursor_back_under, text_of("a/")), "");
 }
 
-static void test_cursor__finds_nothing_in_an_empty_table(void **state)
+static void test_cursor__finds_nothing_in_an_empty_table(void **)
 {
     struct table_key key;
 
-    (void)state;
     assert_string_equal(keys_of(table_cursor_under(&txn, TABLE_CACHES, BYTES_NONE)), "");
     assert_string_equal(keys_of(table_cursor_back_under(&txn, TABLE_CACHES, BYTES_NONE)), "");
     assert_string_equal(keys_of(table_cursor_none()), "");
@@ -103,12 +96,11 @@ static void test_cursor__finds_nothing_in_an_empty_table(void **state)
 }
 
 /* Walks that merge two cursors ask the first one again and again. */
-static void test_cursor__stays_at_its_end(void **state)
+static void test_cursor__stays_at_its_end(void **)
 {
     SCOPED_CURSOR(cursor) = table_cursor_back(&txn, TABLE_REPOSITORIES, text_of("b"), 0);
     struct bytes rest;
 
-    (void)state;
     assert_true(table_cursor_next_rest(&cursor, &rest) && bytes_equal_string(rest, "a"));
     assert_false(table_cursor_next(&cursor));
     table_cursor_close(&cursor);
@@ -126,12 +118,11 @@ static struct bytes first_under(const char *prefix)
 }
 
 /* The leak sanitizer reports a cursor that one of these loops leaves open. */
-static void test_loop__may_break_continue_and_return(void **state)
+static void test_loop__may_break_continue_and_return(void **)
 {
     struct bytes outer, inner;
     size_t n = 0;
 
-    (void)state;
     REPOSITORY_FOR_EACH (outer, &txn, BYTES_NONE) {
         if (outer.size > 1) {
             continue;
@@ -146,7 +137,7 @@ static void test_loop__may_break_continue_and_return(void **state)
     assert_int_equal(first_under("d").size, 0);
 }
 
-static void test_key__comes_apart_despite_nuls_in_its_parts(void **state)
+static void test_key__comes_apart_despite_nuls_in_its_parts(void **)
 {
     static const struct digest zeros[] = {{.algorithm = DIGEST_SHA256, .size = 32},
                                           {.algorithm = DIGEST_SHA512, .size = 64}};
@@ -154,7 +145,6 @@ static void test_key__comes_apart_despite_nuls_in_its_parts(void **state)
     struct digest digest;
     struct bytes rest;
 
-    (void)state;
     table_key_add_uint(&key, 256);
     table_key_add(&key, BYTES_NONE);
     table_key_add_digest(&key, &zeros[0]);
@@ -181,12 +171,11 @@ static size_t count_digests(const char *digits, size_t n_digits)
     return n;
 }
 
-static void test_digits__the_last_one_may_be_half_a_byte(void **state)
+static void test_digits__the_last_one_may_be_half_a_byte(void **)
 {
     struct digest one = digest_of_text("one");
     char text[DIGEST_TEXT_MAX], *digits = text + strlen("sha256:");
 
-    (void)state;
     digest_format(&one, text);
     assert_int_equal(count_digests(digits, 7), 1);
     assert_int_equal(count_digests(digits, 64), 1);

@@ -18,12 +18,11 @@
 #define NEXT_LEVEL 70u /* Above every real one. */
 
 static void apply_next(const struct command_context *context, struct unpacker *body,
-                       struct outcome *outcome)
+                       struct outcome *)
 {
     uint64_t number = unpack_uint(body);
     struct buffer value;
 
-    (void)outcome;
     buffer_init(&value, 16);
     pack_uint(&value, number);
     table_put(context->txn, TABLE_META, BYTES_LITERAL("next"), buffer_view(&value));
@@ -107,11 +106,10 @@ static enum error may_propose(struct catalog_fixture *fixture, struct reason *wh
     return error;
 }
 
-static void test_level__is_the_lowest_that_all_announced(void **state)
+static void test_level__is_the_lowest_that_all_announced(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     begin(&fixture);
     assert_int_equal(level_now(&fixture), LEVEL_FIRST);
     assert_int_equal(announce(&fixture, 1, NEXT_LEVEL, "2.0"), OK);
@@ -131,11 +129,10 @@ static void test_level__is_the_lowest_that_all_announced(void **state)
     fixture_end(&fixture);
 }
 
-static void test_level__a_member_that_held_it_down_may_leave(void **state)
+static void test_level__a_member_that_held_it_down_may_leave(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     begin(&fixture);
     assert_int_equal(announce(&fixture, 1, 5, "2.0"), OK);
     assert_int_equal(announce(&fixture, 2, 5, "2.0"), OK);
@@ -144,11 +141,10 @@ static void test_level__a_member_that_held_it_down_may_leave(void **state)
     fixture_end(&fixture);
 }
 
-static void test_level__stays_while_a_member_gets_a_new_disk(void **state)
+static void test_level__stays_while_a_member_gets_a_new_disk(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     begin(&fixture);
     for (uint64_t member = 1; member <= 3; member++) {
         assert_int_equal(announce(&fixture, member, LEVEL_6, "1.0"), OK);
@@ -163,13 +159,12 @@ static void test_level__stays_while_a_member_gets_a_new_disk(void **state)
     fixture_end(&fixture);
 }
 
-static void test_level__holds_a_new_kind_back_until_all_know_it(void **state)
+static void test_level__holds_a_new_kind_back_until_all_know_it(void **)
 {
     struct catalog_fixture fixture;
     struct reason why = {""};
     struct buffer command;
 
-    (void)state;
     begin(&fixture);
     assert_int_equal(announce(&fixture, 1, NEXT_LEVEL, "2.0"), OK);
     assert_int_equal(announce(&fixture, 2, NEXT_LEVEL, "2.0"), OK);
@@ -189,12 +184,11 @@ static void test_level__holds_a_new_kind_back_until_all_know_it(void **state)
 }
 
 /* The same directory under a program that does not know the level. */
-static void test_level__an_older_program_does_not_open_the_catalog(void **state)
+static void test_level__an_older_program_does_not_open_the_catalog(void **)
 {
     struct catalog_fixture fixture;
     struct reason why = {""};
 
-    (void)state;
     begin(&fixture);
     for (uint64_t id = 1; id <= 3; id++) {
         assert_int_equal(announce(&fixture, id, NEXT_LEVEL, "2.0"), OK);
@@ -216,7 +210,7 @@ static unsigned part_level(void)
 }
 
 /* The kind itself stays usable in a cluster of the first level. */
-static void test_level__counts_what_a_body_may_carry(void **state)
+static void test_level__counts_what_a_body_may_carry(void **)
 {
     static const struct command_row row = {NEXT_KIND, "test.next", apply_next,
                                            .body_level = part_level};
@@ -224,7 +218,6 @@ static void test_level__counts_what_a_body_may_carry(void **state)
     struct catalog_fixture fixture;
     struct reason why;
 
-    (void)state;
     assert_int_equal(level_of_rows(rows, 1), NEXT_LEVEL + 1);
     fixture_init(&fixture);
     catalog_close(fixture.catalog);
@@ -248,11 +241,10 @@ static enum error push_one_copy(struct catalog_fixture *fixture, const char *con
     return fixture_apply(fixture, &command);
 }
 
-static void test_newcomer__counts_for_pushes_once_it_has_announced_itself(void **state)
+static void test_newcomer__counts_for_pushes_once_it_has_announced_itself(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_8);
     add_member(&fixture, 2, "node-2");
@@ -273,11 +265,10 @@ static void test_newcomer__counts_for_pushes_once_it_has_announced_itself(void *
     fixture_end(&fixture);
 }
 
-static void test_newcomer__counts_at_once_below_its_level(void **state)
+static void test_newcomer__counts_at_once_below_its_level(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_7);
     add_member(&fixture, 2, "node-2");

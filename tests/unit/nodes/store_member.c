@@ -130,14 +130,13 @@ static void assert_members(struct catalog_fixture *fixture, const char *expected
     assert_string_equal(text, expected);
 }
 
-static void test_cluster__is_created_once(void **state)
+static void test_cluster__is_created_once(void **)
 {
     struct catalog_fixture fixture;
     struct cluster_record cluster;
     struct user_record admin;
     struct catalog_txn txn;
 
-    (void)state;
     fixture_init(&fixture);
     catalog_read(fixture.catalog, &txn);
     assert_int_equal(catalog_cluster(&txn, &cluster), ERROR_NOT_FOUND);
@@ -165,11 +164,10 @@ static bool is_good(struct catalog_fixture *fixture, const uint8_t *secret)
     return good;
 }
 
-static void test_member__joins_with_a_token(void **state)
+static void test_member__joins_with_a_token(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(create(&fixture), OK);
     assert_int_equal(join(&fixture, 7, "node-2", NULL), ERROR_DENIED);
@@ -187,11 +185,10 @@ static void test_member__joins_with_a_token(void **state)
     fixture_end(&fixture);
 }
 
-static void test_member__comes_back_under_a_new_id(void **state)
+static void test_member__comes_back_under_a_new_id(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(create(&fixture), OK);
     assert_int_equal(put_token(&fixture, token, fixture.time_ms + 1000, 9), OK);
@@ -207,11 +204,10 @@ static void test_member__comes_back_under_a_new_id(void **state)
 }
 
 /* Who asked for the second removal had looked before the first one: either could go, but both? */
-static void test_member__is_not_removed_when_another_left_meanwhile(void **state)
+static void test_member__is_not_removed_when_another_left_meanwhile(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(create(&fixture), OK);
     assert_int_equal(put_token(&fixture, token, fixture.time_ms + 1000, 9), OK);
@@ -228,7 +224,7 @@ static void test_member__is_not_removed_when_another_left_meanwhile(void **state
     fixture_end(&fixture);
 }
 
-static void test_member__at_most_sixteen_and_failure_gives_the_token_back(void **state)
+static void test_member__at_most_sixteen_and_failure_gives_the_token_back(void **)
 {
     struct catalog_fixture fixture;
     struct catalog_txn txn;
@@ -236,7 +232,6 @@ static void test_member__at_most_sixteen_and_failure_gives_the_token_back(void *
     struct bytes value;
     uint64_t i;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(put_token(&fixture, token, fixture.time_ms + 10000, 17), OK);
     for (i = 1; i <= MEMBERS_MAX; i++) {
@@ -256,11 +251,10 @@ static void test_member__at_most_sixteen_and_failure_gives_the_token_back(void *
     fixture_end(&fixture);
 }
 
-static void test_user__last_admin_stays(void **state)
+static void test_user__last_admin_stays(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(create(&fixture), OK);
     assert_int_equal(delete_user(&fixture, "admin"), ERROR_DENIED);
@@ -278,13 +272,12 @@ static void test_user__last_admin_stays(void **state)
     fixture_end(&fixture);
 }
 
-static void test_user__an_admin_without_a_password_does_not_count(void **state)
+static void test_user__an_admin_without_a_password_does_not_count(void **)
 {
     struct user_record user = {.name = text_of("second")};
     struct catalog_fixture fixture;
     struct buffer bindings;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_6);
     assert_int_equal(put_user(&fixture, "admin", "**", ACTION_ADMIN), OK);
@@ -299,14 +292,13 @@ static void test_user__an_admin_without_a_password_does_not_count(void **state)
     fixture_end(&fixture);
 }
 
-static void test_user__actions_and_revision(void **state)
+static void test_user__actions_and_revision(void **)
 {
     struct catalog_fixture fixture;
     struct user_record user;
     struct catalog_txn txn;
     uint64_t revision;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(put_user(&fixture, "ci", "dev/**", ACTION_PULL | ACTION_PUSH), OK);
     catalog_read(fixture.catalog, &txn);
@@ -340,7 +332,7 @@ static void check_person(struct catalog_fixture *fixture, const char *name, cons
 }
 
 /* Somebody changes his password while an admin takes his rights away, or removes him. */
-static void test_user__change_does_not_undo_another(void **state)
+static void test_user__change_does_not_undo_another(void **)
 {
     static const uint8_t none[] = {0x90};
     struct user_record user = {.name = text_of("ann"),
@@ -351,7 +343,6 @@ static void test_user__change_does_not_undo_another(void **state)
     struct catalog_fixture fixture;
     struct catalog_txn txn;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(create(&fixture), OK);
     assert_int_equal(fixture_put_user(&fixture, &user), OK);
@@ -374,11 +365,10 @@ static void test_user__change_does_not_undo_another(void **state)
     fixture_end(&fixture);
 }
 
-static void test_user__accounts_of_a_person_have_none_themselves(void **state)
+static void test_user__accounts_of_a_person_have_none_themselves(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(put_user(&fixture, "ann", "**", ACTION_PULL), OK);
     assert_int_equal(put_account(&fixture, "ann-ci", "**", ACTION_PULL, "ann"), OK);
@@ -406,11 +396,10 @@ static uint64_t accounts_in_index(struct catalog_fixture *fixture)
 }
 
 /* What was there before the index is in it, and what changes afterwards. */
-static void test_user__accounts_have_an_index_from_their_level_on(void **state)
+static void test_user__accounts_have_an_index_from_their_level_on(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_3);
     assert_int_equal(put_user(&fixture, "ann", "**", ACTION_PULL), OK);
@@ -433,11 +422,10 @@ static void test_user__accounts_have_an_index_from_their_level_on(void **state)
     fixture_end(&fixture);
 }
 
-static void test_user__whose_a_removed_account_was_is_remembered(void **state)
+static void test_user__whose_a_removed_account_was_is_remembered(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(put_user(&fixture, "ann", "**", ACTION_PULL), OK);
     assert_int_equal(put_account(&fixture, "ann-ci", "**", ACTION_PULL, "ann"), OK);

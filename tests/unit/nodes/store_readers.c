@@ -84,7 +84,7 @@ static void restore_itself(struct catalog *catalog)
     buffer_release(&pipe.bytes);
 }
 
-static void test_readers__see_whole_states(void **state)
+static void test_readers__see_whole_states(void **)
 {
     struct shared shared;
     struct catalog_fixture fixture;
@@ -93,7 +93,6 @@ static void test_readers__see_whole_states(void **state)
     uint64_t index;
     size_t i;
 
-    (void)state;
     fixture_init(&fixture);
     fuzz_init(&fuzz, 5);
     shared.catalog = fixture.catalog;
@@ -138,13 +137,12 @@ static size_t pages_of(struct catalog *catalog)
 
 /* An idle reader with an old view would keep LMDB from reusing pages: ten or more for each entry.
  */
-static void test_readers__keep_no_old_view_when_idle(void **state)
+static void test_readers__keep_no_old_view_when_idle(void **)
 {
     struct catalog_txn early, late;
     struct catalog_fixture fixture;
     size_t before;
 
-    (void)state;
     fixture_init(&fixture);
     before = pages_of(fixture.catalog);
     catalog_read(fixture.catalog, &early);

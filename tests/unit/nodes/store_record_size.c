@@ -24,9 +24,8 @@ static struct bytes key_of(uint64_t number, uint8_t key[TABLE_KEY_MAX])
 
 /* The body is [key, size, key, size, ...]. */
 static void write_apply(const struct command_context *context, struct unpacker *body,
-                        struct outcome *outcome)
+                        struct outcome *)
 {
-    (void)outcome;
     for (size_t n = unpack_array(body); n > 0; n -= 2) {
         uint8_t room[TABLE_KEY_MAX];
         struct bytes key = key_of(unpack_uint(body), room);
@@ -130,11 +129,10 @@ static size_t copy_by_snapshot(struct catalog_fixture *from)
     return largest;
 }
 
-static void test_record_size__the_largest_record_fits_a_snapshot_of_version_0_8(void **state)
+static void test_record_size__the_largest_record_fits_a_snapshot_of_version_0_8(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     begin(&fixture, LEVEL_9);
     assert_int_equal(write_records(&fixture, (size_t[]){0, RECORD_SIZE_MAX + 1}, 2),
                      ERROR_TOO_LARGE);
@@ -174,9 +172,8 @@ static void step(struct catalog_fixture *fixture, bool has_limit, unsigned *seed
     }
 }
 
-static void test_record_size__older_records_stay_usable_but_do_not_grow(void **state)
+static void test_record_size__older_records_stay_usable_but_do_not_grow(void **)
 {
-    (void)state;
     for (unsigned i = 1; i <= SEEDS_OF(2); i++) {
         struct catalog_fixture fixture;
         unsigned seed = i;

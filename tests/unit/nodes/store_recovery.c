@@ -80,7 +80,7 @@ static enum error recover_as(struct catalog_fixture *fixture, uint64_t member, c
     return fixture_apply(fixture, &command);
 }
 
-static void test_recovery__one_member_stays_and_keeps_its_content(void **state)
+static void test_recovery__one_member_stays_and_keeps_its_content(void **)
 {
     unsigned n_members = 0, n_records = 0;
     struct replication_count count;
@@ -91,7 +91,6 @@ static void test_recovery__one_member_stays_and_keeps_its_content(void **state)
     struct catalog_txn txn;
     struct bytes secret;
 
-    (void)state;
     form(&fixture);
     assert_int_equal(recover_as(&fixture, 2, "node-2"), OK);
     catalog_read(fixture.catalog, &txn);
@@ -148,7 +147,7 @@ static int count_targets(struct catalog_fixture *fixture)
     return n;
 }
 
-static void test_recovery__a_take_over_keeps_the_site_and_only_its_own_cluster_fences(void **state)
+static void test_recovery__a_take_over_keeps_the_site_and_only_its_own_cluster_fences(void **)
 {
     const struct recovery recovery = {
         .cluster = {text_of("eeeeeeeeeeeeeeeeeeeeeeeeeeeeeeee"), text_of("other"), text_of("new")},
@@ -160,7 +159,6 @@ static void test_recovery__a_take_over_keeps_the_site_and_only_its_own_cluster_f
     struct catalog_txn txn;
     struct command_id id;
 
-    (void)state;
     form(&fixture);
     for (uint64_t member = 1; member <= 3; member++) {
         id = fixture_id(&fixture);
@@ -185,7 +183,7 @@ static void test_recovery__a_take_over_keeps_the_site_and_only_its_own_cluster_f
     fixture_end(&fixture);
 }
 
-static void test_recovery__no_former_ca_is_trusted(void **state)
+static void test_recovery__no_former_ca_is_trusted(void **)
 {
     struct catalog_fixture fixture;
     struct buffer command;
@@ -196,7 +194,6 @@ static void test_recovery__no_former_ca_is_trusted(void **state)
     uint8_t present[SHA256_SIZE];
     unsigned n = 0;
 
-    (void)state;
     form(&fixture);
     fixture_set_level(&fixture, LEVEL_6);
     for (uint64_t member = 2; member <= 3; member++) {
@@ -223,7 +220,7 @@ static void test_recovery__no_former_ca_is_trusted(void **state)
     fixture_end(&fixture);
 }
 
-static void test_recovery__content_of_others_is_lost(void **state)
+static void test_recovery__content_of_others_is_lost(void **)
 {
     struct replication_count count;
     struct catalog_fixture fixture;
@@ -231,7 +228,6 @@ static void test_recovery__content_of_others_is_lost(void **state)
     struct catalog_txn txn;
     unsigned n = 0;
 
-    (void)state;
     form(&fixture);
     assert_int_equal(recover_as(&fixture, 3, "node-3"), OK);
     catalog_read(fixture.catalog, &txn);
@@ -246,13 +242,12 @@ static void test_recovery__content_of_others_is_lost(void **state)
     fixture_end(&fixture);
 }
 
-static void test_recovery__is_refused_without_a_cluster_and_to_former_members(void **state)
+static void test_recovery__is_refused_without_a_cluster_and_to_former_members(void **)
 {
     struct catalog_fixture fixture;
     struct buffer command;
     struct command_id id;
 
-    (void)state;
     form(&fixture);
     command = fixture_command();
     id = fixture_id(&fixture);
@@ -286,12 +281,11 @@ static uint64_t copy_and_open(const struct catalog_fixture *fixture, char hash[6
     return index;
 }
 
-static void test_copy__has_the_state_of_a_clean_stop_or_none(void **state)
+static void test_copy__has_the_state_of_a_clean_stop_or_none(void **)
 {
     struct catalog_fixture fixture;
     char before[65], after[65];
 
-    (void)state;
     form(&fixture);
     assert_int_equal(copy_and_open(&fixture, after), 0); /* It runs. */
     fixture_hash(&fixture, before);
@@ -315,13 +309,12 @@ static void mark_clean(const struct catalog_fixture *fixture, const char *hash)
     assert_int_equal(durable_write(fixture->directory, "clean", 0600, text_of(text), NULL), OK);
 }
 
-static void test_copy__leaves_out_a_catalog_that_was_damaged_before_its_clean_stop(void **state)
+static void test_copy__leaves_out_a_catalog_that_was_damaged_before_its_clean_stop(void **)
 {
     struct catalog_fixture fixture;
     struct catalog_txn txn;
     char hash[65];
 
-    (void)state;
     form(&fixture);
     catalog_read(fixture.catalog, &txn);
     TABLE_FOR_EACH (row, &txn, TABLE_MEMBERS) {

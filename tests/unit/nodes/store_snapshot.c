@@ -148,7 +148,7 @@ static void assert_same(struct catalog_fixture *left, struct catalog_fixture *ri
 
 /* One catalog sees everything. A second one does, and is stopped cleanly and opened now and then. A
  * third one is restored from the first one's snapshots all the time. */
-static void test_fuzz__all_ways_lead_to_one_state(void **state)
+static void test_fuzz__all_ways_lead_to_one_state(void **)
 {
     struct catalog_fixture all, stopped, restored;
     struct buffer results[3];
@@ -156,7 +156,6 @@ static void test_fuzz__all_ways_lead_to_one_state(void **state)
     size_t i, entries = 0, commands = 0;
     struct run run;
 
-    (void)state;
     fixture_init(&all);
     fixture_init(&stopped);
     fixture_init(&restored);
@@ -227,11 +226,10 @@ static uint64_t count_unfiled(struct catalog *catalog)
 }
 
 /* A catalog that gets unfiled content by a snapshot goes on as one that saw its commands. */
-static void test_fuzz__unfiled_content_is_in_snapshots(void **state)
+static void test_fuzz__unfiled_content_is_in_snapshots(void **)
 {
     uint64_t n_sent = 0, n_ended = 0;
 
-    (void)state;
     for (uint64_t seed = 1; seed <= 3; seed++) {
         struct catalog_fixture all, restored;
         struct stream stream;
@@ -268,7 +266,7 @@ static void test_fuzz__unfiled_content_is_in_snapshots(void **state)
 
 /* --- the catalog's own laws, checked on a random state --------------------------------------- */
 
-static void test_fuzz__derived_tables_agree(void **state)
+static void test_fuzz__derived_tables_agree(void **)
 {
     uint64_t grouped = 0, grouped_bytes = 0;
     struct holder_group group;
@@ -281,7 +279,6 @@ static void test_fuzz__derived_tables_agree(void **state)
     struct run run;
     size_t i;
 
-    (void)state;
     fixture_init(&fixture);
     run_init(&run, 7);
     for (i = 0; i < 3000; i++) {
@@ -327,7 +324,7 @@ static struct buffer records_of(struct catalog *catalog, enum table table)
 }
 
 /* How commands are grouped into entries shows in the indexes of records and nowhere else. */
-static void test_fuzz__batching_changes_only_indexes(void **state)
+static void test_fuzz__batching_changes_only_indexes(void **)
 {
     static const enum table tables[] = {
         TABLE_REPOSITORIES,         TABLE_LINKS,          TABLE_BLOBS,         TABLE_MANIFESTS,
@@ -337,7 +334,6 @@ static void test_fuzz__batching_changes_only_indexes(void **state)
     struct run run;
     size_t i, k;
 
-    (void)state;
     fixture_init(&one);
     fixture_init(&many);
     run_init(&run, 99);
@@ -363,7 +359,7 @@ static void test_fuzz__batching_changes_only_indexes(void **state)
 
 /* --- snapshots ------------------------------------------------------------------------------- */
 
-static void test_snapshot__is_of_its_moment_and_restores_twice(void **state)
+static void test_snapshot__is_of_its_moment_and_restores_twice(void **)
 {
     struct catalog_fixture from, into;
     struct reason why;
@@ -372,7 +368,6 @@ static void test_snapshot__is_of_its_moment_and_restores_twice(void **state)
     char before[65], after[65];
     uint64_t index;
 
-    (void)state;
     fixture_init(&from);
     fixture_init(&into);
     (void)fixture_image(&from, "dev/a", "one", "v1");
@@ -403,7 +398,7 @@ static void test_snapshot__is_of_its_moment_and_restores_twice(void **state)
 }
 
 /* Larger than the pieces in which it is read; several of them, at all offsets in these. */
-static void test_snapshot__takes_large_records(void **state)
+static void test_snapshot__takes_large_records(void **)
 {
     struct catalog_fixture from, into;
     struct manifest_put put;
@@ -412,7 +407,6 @@ static void test_snapshot__takes_large_records(void **state)
     struct buffer text;
     uint64_t index;
 
-    (void)state;
     fixture_init(&from);
     fixture_init(&into);
     buffer_init(&text, 500000);
@@ -438,7 +432,7 @@ static void test_snapshot__takes_large_records(void **state)
 }
 
 /* Every byte flipped, every length cut: refused with the old state in place, or harmless. */
-static void test_snapshot__damage_is_refused(void **state)
+static void test_snapshot__damage_is_refused(void **)
 {
     struct catalog_fixture from, into;
     struct stream stream, bad;
@@ -446,7 +440,6 @@ static void test_snapshot__damage_is_refused(void **state)
     uint64_t index;
     size_t i;
 
-    (void)state;
     fixture_init(&from);
     fixture_init(&into);
     (void)fixture_image(&from, "dev/a", "one", "v1");
@@ -512,7 +505,7 @@ static void snapshot_of_table(const char *name, const char *hashed, struct strea
 }
 
 /* One calls for an upgrade, the other for an earlier backup. */
-static void test_snapshot__a_newer_table_differs_from_a_damaged_name(void **state)
+static void test_snapshot__a_newer_table_differs_from_a_damaged_name(void **)
 {
     static const struct {
         const char *name, *hashed;
@@ -523,7 +516,6 @@ static void test_snapshot__a_newer_table_differs_from_a_damaged_name(void **stat
     struct catalog_fixture into;
     struct stream stream;
 
-    (void)state;
     fixture_init(&into);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         snapshot_of_table(cases[i].name, cases[i].hashed, &stream);
@@ -539,7 +531,7 @@ static enum error broken_sink(void *data, struct bytes piece)
     return ++*(size_t *)data > 10 ? ERROR_FULL : OK;
 }
 
-static void test_snapshot__failing_sink_is_told(void **state)
+static void test_snapshot__failing_sink_is_told(void **)
 {
     struct catalog_fixture fixture;
     struct catalog_view *view;
@@ -547,7 +539,6 @@ static void test_snapshot__failing_sink_is_told(void **state)
     uint64_t index;
     size_t n = 0;
 
-    (void)state;
     fixture_init(&fixture);
     (void)fixture_image(&fixture, "dev/a", "one", "v1");
     view = catalog_view_open(fixture.catalog, &index);
@@ -559,9 +550,8 @@ static void test_snapshot__failing_sink_is_told(void **state)
 
 /* --- damaged catalogs ------------------------------------------------------------------------ */
 
-static enum error exit_at_last_frame(void *data, struct bytes piece)
+static enum error exit_at_last_frame(void *, struct bytes piece)
 {
-    (void)data;
     if (piece.data[SNAPSHOT_SIZE_SIZE + 1] == FRAME_END) {
         _exit(0);
     }
@@ -633,9 +623,8 @@ static bool try_flip(struct fuzz *fuzz, struct catalog_fixture *from, struct cat
     return at != NULL;
 }
 
-static void test_fuzz__a_flipped_bit_in_the_catalog_yields_no_snapshot(void **state)
+static void test_fuzz__a_flipped_bit_in_the_catalog_yields_no_snapshot(void **)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= SEEDS_OF(5u); seed++) {
         struct catalog_fixture from, into;
         unsigned n_flips = 0;

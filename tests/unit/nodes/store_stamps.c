@@ -94,12 +94,11 @@ static void end_world(struct world *world)
 
 /* Apply learns of a change of the clocks only by the next command, so the commands around a change
  * follow each other closely here, as they do with the leader's clock.check. */
-static void test_stamps__have_their_true_times_after_a_correction(void **state)
+static void test_stamps__have_their_true_times_after_a_correction(void **)
 {
     static const int64_t errors_ms[] = {10 * MINUTE_MS, 120 * MINUTE_MS, 3 * DAY_MS, 365 * DAY_MS,
                                         9000 * DAY_MS};
 
-    (void)state;
     for (unsigned seed = 1; seed <= SEEDS; seed++) {
         struct world *world = open_world(seed);
 
@@ -126,11 +125,10 @@ static void test_stamps__have_their_true_times_after_a_correction(void **state)
 }
 
 /* However the clocks move, stamps rise, and the newest is the time of day. */
-static void test_stamps__follow_any_clock(void **state)
+static void test_stamps__follow_any_clock(void **)
 {
     static const int64_t steps_ms[] = {1, 5000, 2 * MINUTE_MS, 90 * MINUTE_MS, DAY_MS, 30 * DAY_MS};
 
-    (void)state;
     for (unsigned seed = 1; seed <= SEEDS; seed++) {
         struct world *world = open_world(seed);
 
@@ -149,11 +147,10 @@ static void test_stamps__follow_any_clock(void **state)
     }
 }
 
-static void test_stamps__return_to_the_time_of_day_after_a_quiet_time(void **state)
+static void test_stamps__return_to_the_time_of_day_after_a_quiet_time(void **)
 {
     struct world *world = open_world(1);
 
-    (void)state;
     world->error_ms = 60 * MINUTE_MS;
     write_after(world, 1000);
     world->error_ms = 0;
@@ -165,12 +162,11 @@ static void test_stamps__return_to_the_time_of_day_after_a_quiet_time(void **sta
     end_world(world);
 }
 
-static void test_stamps__keep_a_correction_through_an_idle_time(void **state)
+static void test_stamps__keep_a_correction_through_an_idle_time(void **)
 {
     struct world *world = open_world(1);
     unsigned n_checks = 0;
 
-    (void)state;
     world->true_ms -= 60 * MINUTE_MS; /* The cluster was first started an hour ahead. */
     write_after(world, 20);
     write_after(world, 1000);

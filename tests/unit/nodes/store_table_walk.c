@@ -63,14 +63,13 @@ static struct bytes mapped_file(struct catalog_txn *txn)
 
 /* The file has each key in a leaf page, and some also in an inner page, where the hash misses them.
  */
-static void test_walk__finds_every_flipped_key_that_hides_a_record(void **state)
+static void test_walk__finds_every_flipped_key_that_hides_a_record(void **)
 {
     struct catalog_fixture fixture;
     struct catalog_txn txn;
     unsigned n_in_inner_pages = 0;
     struct bytes file;
 
-    (void)state;
     fill(&fixture);
     catalog_read(fixture.catalog, &txn);
     file = mapped_file(&txn);
@@ -95,14 +94,13 @@ static void test_walk__finds_every_flipped_key_that_hides_a_record(void **state)
     fixture_release(&fixture);
 }
 
-static void test_walk__a_clean_stop_does_not_keep_damage(void **state)
+static void test_walk__a_clean_stop_does_not_keep_damage(void **)
 {
     struct catalog_fixture fixture;
     struct catalog_txn txn;
     char text[KEY_SIZE + 1];
     struct bytes value;
 
-    (void)state;
     fill(&fixture);
     catalog_close(fixture.catalog);
     fixture_open(&fixture);

@@ -6,7 +6,7 @@
 
 #define SHA_1 "0123456789abcdef0123456789abcdef01234567"
 
-static void test_commit_id__is_found_in_usual_tags(void **state)
+static void test_commit_id__is_found_in_usual_tags(void **)
 {
     static const char *const rows[][2] = {
         {"1a2b3c4", "1a2b3c4"},
@@ -52,7 +52,6 @@ static void test_commit_id__is_found_in_usual_tags(void **state)
         {"1799020800000000000", ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct bytes found = commit_id_in(bytes_of_string(rows[i][0]));
 
@@ -62,11 +61,10 @@ static void test_commit_id__is_found_in_usual_tags(void **state)
     }
 }
 
-static void test_commit_id__is_found_beside_any_time(void **state)
+static void test_commit_id__is_found_beside_any_time(void **)
 {
     unsigned seed = 116;
 
-    (void)state;
     for (unsigned i = 0; i < 20000; i++) {
         unsigned seconds = 1000000000u + (unsigned)rand_r(&seed) % 2000000000u;
         char id[16], tag[64];
@@ -83,11 +81,10 @@ static void test_commit_id__is_found_beside_any_time(void **state)
     }
 }
 
-static void test_commit_id__matches_its_abbreviation(void **state)
+static void test_commit_id__matches_its_abbreviation(void **)
 {
     const struct bytes whole = BYTES_LITERAL(SHA_1), part = BYTES_LITERAL("0123456");
 
-    (void)state;
     assert_true(commit_ids_match(whole, part) && commit_ids_match(part, whole));
     assert_false(commit_ids_match(whole, BYTES_LITERAL("01234568")));
     assert_false(commit_ids_match(whole, BYTES_NONE) || commit_ids_match(BYTES_NONE, whole));

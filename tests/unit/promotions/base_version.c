@@ -6,7 +6,7 @@
 
 /* Versions and amounts as people write them. */
 
-static void test_version__orders_as_semver_says(void **state)
+static void test_version__orders_as_semver_says(void **)
 {
     /* Section 11 of semver.org, and what its neighbours get wrong. */
     static const char *const order[] = {
@@ -16,7 +16,6 @@ static void test_version__orders_as_semver_says(void **state)
         "1.0.1",        "1.10.0",        "v2.0.0",           "10.0.0"};
     size_t n = sizeof order / sizeof order[0], i, k;
 
-    (void)state;
     for (i = 0; i < n; i++) {
         for (k = 0; k < n; k++) {
             struct version a, b;
@@ -30,13 +29,12 @@ static void test_version__orders_as_semver_says(void **state)
 }
 
 /* `helm push` tags the chart 1.2.3+build.5 so. */
-static void test_version__a_tag_has_its_plus_as_an_underscore(void **state)
+static void test_version__a_tag_has_its_plus_as_an_underscore(void **)
 {
     static const char *const bad[] = {"1.2.3_", "1.2.3_a_b", "1.2_3", "_1.2.3", "1.2.3+a"};
     struct version tag, version;
     size_t i;
 
-    (void)state;
     assert_true(version_parse_as(VERSION_SEMVER, BYTES_LITERAL("v1.2.3-rc.1_build.5"), &tag));
     assert_true(version_parse_as(VERSION_SEMVER, BYTES_LITERAL("1.2.3-rc.1_other"), &version));
     assert_int_equal(version_compare(&tag, &version), 0);
@@ -45,7 +43,7 @@ static void test_version__a_tag_has_its_plus_as_an_underscore(void **state)
     }
 }
 
-static void test_version__refuses_what_is_none(void **state)
+static void test_version__refuses_what_is_none(void **)
 {
     static const char *const bad[] = {"",
                                       "stable",
@@ -63,7 +61,6 @@ static void test_version__refuses_what_is_none(void **state)
     struct version version;
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof bad / sizeof bad[0]; i++) {
         assert_false(version_parse_as(VERSION_SEMVER, bytes_of_string(bad[i]), &version));
     }
@@ -72,7 +69,7 @@ static void test_version__refuses_what_is_none(void **state)
     assert_false(version_parse_as(VERSION_NUMBERS, bytes_of_string("1.2.3.4.5.6.7"), &version));
 }
 
-static void test_version__of_a_chart_is_what_helm_accepts(void **state)
+static void test_version__of_a_chart_is_what_helm_accepts(void **)
 {
     static const char *const good[] = {"1.2.3",    "1.2",   "v1",      "2026.01.15", "20260115",
                                        "1.2-rc.1", "1_b.5", "1.2.3-0", "1.2.3-01a",  "1.2.3_01"};
@@ -91,7 +88,6 @@ static void test_version__of_a_chart_is_what_helm_accepts(void **state)
                                       "99999999999999999999"};
     struct version version;
 
-    (void)state;
     for (size_t i = 0; i < sizeof good / sizeof good[0]; i++) {
         assert_true(version_parse_chart(bytes_of_string(good[i]), &version));
     }
@@ -110,7 +106,7 @@ static struct version version_of(const char *tag)
     return version;
 }
 
-static void test_version__tells_releases_and_variants(void **state)
+static void test_version__tells_releases_and_variants(void **)
 {
     static const struct {
         const char *tag, *variant;
@@ -146,7 +142,6 @@ static void test_version__tells_releases_and_variants(void **state)
         {"1.27-alpine-rc1", "alpine", false},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct version version = version_of(rows[i].tag);
 
@@ -157,7 +152,7 @@ static void test_version__tells_releases_and_variants(void **state)
     }
 }
 
-static void test_version__ambiguous_tags_are_none(void **state)
+static void test_version__ambiguous_tags_are_none(void **)
 {
     static const char *const tags[] = {"",
                                        "v",
@@ -188,7 +183,6 @@ static void test_version__ambiguous_tags_are_none(void **state)
                                        "1.99999999999999999999"};
     struct version version;
 
-    (void)state;
     for (size_t i = 0; i < sizeof tags / sizeof tags[0]; i++) {
         if (version_parse(bytes_of_string(tags[i]), &version)) {
             fail_msg("%s is a version", tags[i]);
@@ -196,7 +190,7 @@ static void test_version__ambiguous_tags_are_none(void **state)
     }
 }
 
-static void test_version__orders_as_people_mean(void **state)
+static void test_version__orders_as_people_mean(void **)
 {
     static const char *const order[] = {"0.9",
                                         "1.0.0-dev",
@@ -219,7 +213,6 @@ static void test_version__orders_as_people_mean(void **state)
                                         "2"};
     size_t n = sizeof order / sizeof order[0];
 
-    (void)state;
     for (size_t i = 0; i < n * n; i++) {
         struct version a = version_of(order[i / n]), b = version_of(order[i % n]);
 
@@ -228,14 +221,13 @@ static void test_version__orders_as_people_mean(void **state)
     }
 }
 
-static void test_version__a_series_has_one_variant_and_form(void **state)
+static void test_version__a_series_has_one_variant_and_form(void **)
 {
     static const char *const series[][2] = {
         {"1.4.2", "v2.0.0-rc.1"}, {"1.4.2-alpine", "1.5.0-alpine-r1"}, {"1.4", "v2.0"},
         {"17", "4711"},           {"2026.01.15", "2025.12.1"},         {"1.4.2-1", "2.0.0-7"}};
     size_t n = sizeof series / sizeof series[0];
 
-    (void)state;
     for (size_t i = 0; i < n * n; i++) {
         struct version a = version_of(series[i / n][0]), b = version_of(series[i % n][1]);
 
@@ -243,7 +235,7 @@ static void test_version__a_series_has_one_variant_and_form(void **state)
     }
 }
 
-static void test_byte_size__reads_and_writes(void **state)
+static void test_byte_size__reads_and_writes(void **)
 {
     static const struct {
         const char *text;
@@ -261,7 +253,6 @@ static void test_byte_size__reads_and_writes(void **state)
     uint64_t size;
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof good / sizeof good[0]; i++) {
         assert_int_equal(byte_size_parse(bytes_of_string(good[i].text), INT64_MAX, &size, &why),
                          OK);

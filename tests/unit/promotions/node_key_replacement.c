@@ -167,12 +167,11 @@ static unsigned accepted(struct catalog_fixture *fixture, const struct issued *i
     return bits;
 }
 
-static void test_keys__count_until_they_are_forgotten(void **state)
+static void test_keys__count_until_they_are_forgotten(void **)
 {
     struct catalog_fixture fixture, old;
     struct issued issued[7];
 
-    (void)state;
     begin(&fixture, LEVEL_9);
     begin(&old, LEVEL_9);
     for (size_t i = 0; i < 7; i++) { /* More than FORMER_CAS_MAX. */
@@ -194,12 +193,11 @@ static void test_keys__count_until_they_are_forgotten(void **state)
     fixture_end(&fixture);
 }
 
-static void test_keys__are_not_replaced_below_the_level(void **state)
+static void test_keys__are_not_replaced_below_the_level(void **)
 {
     struct catalog_fixture fixture;
     struct issued issued;
 
-    (void)state;
     begin(&fixture, LEVEL_8);
     issued = issue(&fixture);
     rotate(&fixture);
@@ -217,12 +215,11 @@ static void test_keys__are_not_replaced_below_the_level(void **state)
     fixture_end(&fixture);
 }
 
-static void test_keys__a_restore_keeps_only_the_present_ones(void **state)
+static void test_keys__a_restore_keeps_only_the_present_ones(void **)
 {
     struct catalog_fixture fixture;
     struct issued former, present;
 
-    (void)state;
     begin(&fixture, LEVEL_9);
     former = issue(&fixture);
     rotate(&fixture);
@@ -239,14 +236,13 @@ static void test_keys__a_restore_keeps_only_the_present_ones(void **state)
     fixture_end(&fixture);
 }
 
-static void test_session__does_not_outlast_its_first_key(void **state)
+static void test_session__does_not_outlast_its_first_key(void **)
 {
     struct catalog_fixture fixture, copy;
     struct issued early, late;
     struct session_login session;
     struct buffer *text = &early.texts[SESSION];
 
-    (void)state;
     begin(&fixture, LEVEL_9);
     begin(&copy, LEVEL_9);
     early = issue(&copy);

@@ -42,7 +42,7 @@ static json_t *release_of(struct catalog_fixture *fixture, const char *name)
     return release;
 }
 
-static void test_stage_report__a_check_is_kept_or_counted_as_lost(void **state)
+static void test_stage_report__a_check_is_kept_or_counted_as_lost(void **)
 {
     static const struct {
         unsigned level;
@@ -61,7 +61,6 @@ static void test_stage_report__a_check_is_kept_or_counted_as_lost(void **state)
         {LEVEL_8, EITHER, "carol", "e2e", "", 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         json_t *release, *check, *totals;
         struct catalog_fixture fixture;

@@ -21,7 +21,7 @@
 #define QA      ",{\"name\":\"qa\",\"repos\":\"qa/*\",\"write\":\"open\"}"
 #define DEEP    ",{\"name\":\"deep\",\"repos\":\"deep/**\",\"write\":\"open\"}"
 
-static void test_sources__invalid_lists_are_refused(void **state)
+static void test_sources__invalid_lists_are_refused(void **)
 {
     static const char *const cases[][2] = {
         {PIPELINE(STAGE("a", "[]")), "empty list"},
@@ -38,7 +38,6 @@ static void test_sources__invalid_lists_are_refused(void **state)
     struct pipeline *pipeline;
     struct reason why;
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         assert_int_equal(pipeline_parse(text_of(cases[i][0]), BYTES_NONE, &pipeline, &why),
                          ERROR_INVALID);
@@ -50,13 +49,12 @@ static void test_sources__invalid_lists_are_refused(void **state)
     fixture_release(&older);
 }
 
-static void test_sources__every_source_comes_before_the_stage(void **state)
+static void test_sources__every_source_comes_before_the_stage(void **)
 {
     const struct stage *earlier[STAGES_MAX], *dev, *eu, *us, *all;
     struct pipeline *pipeline;
     struct reason why;
 
-    (void)state;
     assert_int_equal(pipeline_parse(text_of(JOINED), BYTES_NONE, &pipeline, &why), OK);
     dev = &pipeline->stages[0];
     eu = &pipeline->stages[1];

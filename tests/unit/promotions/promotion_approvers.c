@@ -154,7 +154,7 @@ static void check_against_approving(struct catalog_fixture *fixture, const char 
     json_decref(start);
 }
 
-static void test_approvers__are_those_whose_approval_counts(void **state)
+static void test_approvers__are_those_whose_approval_counts(void **)
 {
     static const char *const gates[] = {
         GATE("\"rules\":[{\"min\":1}]"),
@@ -173,7 +173,6 @@ static void test_approvers__are_those_whose_approval_counts(void **state)
     struct catalog_fixture fixture;
     char name[24];
 
-    (void)state;
     open_shop(&fixture);
     for (size_t i = 0; i < COUNT(gates) * COUNT(requesters) * 3; i++) {
         snprintf(name, sizeof name, "P%03zuX", i);
@@ -216,7 +215,7 @@ static void expect_advice(struct catalog_fixture *fixture, const struct advice_c
     "}]"
 #define ANY(first, second) ANY_OF(APPROVAL_BY(first), APPROVAL_BY(second))
 
-static void test_approvers__are_named_in_the_advice(void **state)
+static void test_approvers__are_named_in_the_advice(void **)
 {
     static const struct advice_case cases[] = {
         {ONE(RELEASE), "ci", true, "ask alice, bob or ally to run: caisson approve ", "P000X"},
@@ -250,13 +249,12 @@ static void test_approvers__are_named_in_the_advice(void **state)
     };
     struct catalog_fixture fixture;
 
-    (void)state;
     open_shop(&fixture);
     expect_advice(&fixture, cases, COUNT(cases));
     fixture_end(&fixture);
 }
 
-static void test_approvers__who_are_unknown_are_not_called_nobody(void **state)
+static void test_approvers__who_are_unknown_are_not_called_nobody(void **)
 {
     static const struct advice_case cases[] = {
         {ONE("\"group:staff\""), "ci", true, "ask a member of group staff to run", ""},
@@ -280,7 +278,6 @@ static void test_approvers__who_are_unknown_are_not_called_nobody(void **state)
     struct command_id id;
     json_t *gate;
 
-    (void)state;
     open_shop(&fixture);
     id = fixture_id(&fixture);
     command_provider_put(&command, &id, text_of("admin"), &provider);

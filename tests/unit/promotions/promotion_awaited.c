@@ -187,11 +187,10 @@ static void test_awaited__before_a_window_opens(void **state)
     assert_told_once(fixture, "[\"managers\"]");
 }
 
-static void test_awaited__neither_with_older_members_nor_because_of_their_upgrade(void **state)
+static void test_awaited__neither_with_older_members_nor_because_of_their_upgrade(void **)
 {
     struct catalog_fixture fixture = {};
 
-    (void)state;
     shop_open_at(&fixture, LEVEL_7 - 1);
     (void)request(&fixture, MANAGERS);
     assert_int_equal(found(&fixture), 0);

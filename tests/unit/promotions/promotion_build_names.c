@@ -65,7 +65,7 @@ static void check_rows(const struct row *rows, size_t n)
     assert_int_equal(n_wrong, 0);
 }
 
-static void test_name__that_has_left_is_refused_with_any_digest(void **state)
+static void test_name__that_has_left_is_refused_with_any_digest(void **)
 {
     static const struct row rows[] = {
         {TWO, "@a/" A, "refused: " A " was replaced by " B REFUSED NEW_ID BACK_TO "1"},
@@ -114,11 +114,10 @@ static void test_name__that_has_left_is_refused_with_any_digest(void **state)
          "refused: " B " was rolled back in revision 3 by ci" REFUSED NEW_ID BACK_TO "2"},
     };
 
-    (void)state;
     check_rows(rows, COUNT(rows));
 }
 
-static void test_name__of_a_current_release_may_be_rebuilt(void **state)
+static void test_name__of_a_current_release_may_be_rebuilt(void **)
 {
     static const struct row rows[] = {
         {TWO, "@x/" B, "commits:"},
@@ -135,11 +134,10 @@ static void test_name__of_a_current_release_may_be_rebuilt(void **state)
          "refused: 1-" B " is older than 2-" B ", which has the tag stable" REFUSED NEW_ID},
     };
 
-    (void)state;
     check_rows(rows, COUNT(rows));
 }
 
-static void test_name__that_is_new_brings_an_image_back(void **state)
+static void test_name__that_is_new_brings_an_image_back(void **)
 {
     static const struct row rows[] = {
         {TWO, "@a/" C, "commits: " C " is an image that was replaced by " B},
@@ -181,11 +179,10 @@ static void test_name__that_is_new_brings_an_image_back(void **state)
          ""},
     };
 
-    (void)state;
     check_rows(rows, COUNT(rows));
 }
 
-static void test_commits__are_in_the_order_of_their_tags(void **state)
+static void test_commits__are_in_the_order_of_their_tags(void **)
 {
     static const struct row rows[] = {
         /* The job of an earlier commit builds again, and so has the newest digest. */
@@ -212,17 +209,15 @@ static void test_commits__are_in_the_order_of_their_tags(void **state)
          "leave out that tag, or " HIGHER},
     };
 
-    (void)state;
     check_rows(rows, COUNT(rows));
 }
 
 /* The stage test has no channel, so it only warns of the job that was overtaken. */
-static void test_commits__keep_their_order_in_a_later_stage(void **state)
+static void test_commits__keep_their_order_in_a_later_stage(void **)
 {
     struct story *story = story_open(SHOP_LEVEL_OWN, "", CHANNEL);
     struct catalog_fixture *fixture = &story->fixture;
 
-    (void)state;
     story_play(story, "=forward, !a/" A ", @b/" B ", a/" A ", @c/" C);
     assert_true(release_promote(fixture, "prod", story_image(story, "b"), B).is_committed);
     assert_string_equal(release_promote(fixture, "prod", story_image(story, "a"), A).last.code,
@@ -231,7 +226,7 @@ static void test_commits__keep_their_order_in_a_later_stage(void **state)
     story_end(story);
 }
 
-static void test_set__is_refused_for_any_of_its_images(void **state)
+static void test_set__is_refused_for_any_of_its_images(void **)
 {
     static const struct row rows[] = {
         {"=forward, api:p/" A "&a/" A ", api:q/" B "&b/" B ", <*1", "api:q/" C "&c/" C,
@@ -249,11 +244,10 @@ static void test_set__is_refused_for_any_of_its_images(void **state)
          "rollback test/shop/web --to-revision 2"},
     };
 
-    (void)state;
     check_rows(rows, COUNT(rows));
 }
 
-static void test_rollback__of_a_name_undoes_all_its_builds(void **state)
+static void test_rollback__of_a_name_undoes_all_its_builds(void **)
 {
     static const char *const rows[][2] = {
         {TWO ", @x/" B ", <@" B, "*a -b -x"},
@@ -273,7 +267,6 @@ static void test_rollback__of_a_name_undoes_all_its_builds(void **state)
     };
     unsigned n_wrong = 0;
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct story *story = story_tell(CHANNEL, rows[i][0]);
 
@@ -283,7 +276,7 @@ static void test_rollback__of_a_name_undoes_all_its_builds(void **state)
     assert_int_equal(n_wrong, 0);
 }
 
-static void test_rebuild__does_not_close_a_waiting_rollback(void **state)
+static void test_rebuild__does_not_close_a_waiting_rollback(void **)
 {
     static const struct {
         const char *request;
@@ -293,7 +286,6 @@ static void test_rebuild__does_not_close_a_waiting_rollback(void **state)
         {"x/" C, true},  {"api:p/" B, true},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct story *story = story_tell(CHANNEL, TWO);
         const struct release_result rollback = story_request(story, "<1");
@@ -324,7 +316,7 @@ static void label(struct story *story, const char *image, const char *commit)
     assert_int_equal(fixture_apply(&story->fixture, &command), OK);
 }
 
-static void test_label__warns_of_a_commit_that_was_withdrawn(void **state)
+static void test_label__warns_of_a_commit_that_was_withdrawn(void **)
 {
     static const struct {
         const char *good, *bad, *again, *steps, *answer;
@@ -338,7 +330,6 @@ static void test_label__warns_of_a_commit_that_was_withdrawn(void **state)
     };
     unsigned n_wrong = 0;
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct story *story = story_tell(CHANNEL, "=forward, @a/1.41.1, @b/1.42.1");
 
@@ -353,13 +344,12 @@ static void test_label__warns_of_a_commit_that_was_withdrawn(void **state)
 }
 
 /* The argument is the tag of a planned image "a". */
-static void say_change(struct story_view *view, const struct story *story, const char *tag,
+static void say_change(struct story_view *view, const struct story *, const char *tag,
                        struct story_answer *answer)
 {
     struct release_image after = {.digest = digest_of_text("a")}, before;
     struct releases releases;
 
-    (void)story;
     tag_copy(after.name, text_of(tag));
     story_view_releases(view, &releases);
     before = release_image_of_leader(&releases);
@@ -369,15 +359,14 @@ static void say_change(struct story_view *view, const struct story *story, const
     releases_close(&releases);
 }
 
-static void test_tag__of_a_version_or_an_attachment_has_no_commit_id(void **state)
+static void test_tag__of_a_version_or_an_attachment_has_no_commit_id(void **)
 {
-    (void)state;
     assert_true(bytes_equal_string(tag_commit_id(text_of("1.5.0-" A)), A));
     assert_int_equal(tag_commit_id(text_of("1.5.0-3-g" A)).size, 0);
     assert_int_equal(tag_commit_id(text_of("sha256-" A A A A A A A A A "0.sig")).size, 0);
 }
 
-static void test_views__name_and_order_commits(void **state)
+static void test_views__name_and_order_commits(void **)
 {
     static const struct story_row rows[] = {
         {TWO ", !a/" C, C, B " upgrade"},
@@ -387,7 +376,6 @@ static void test_views__name_and_order_commits(void **state)
         {TWO ", @b/" C ", <2", A, B " downgrade"},
     };
 
-    (void)state;
     story_check(rows, COUNT(rows), say_change);
 }
 

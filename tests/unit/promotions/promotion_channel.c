@@ -31,7 +31,7 @@ static void check_rows(const struct row *rows, size_t n)
     assert_int_equal(n_wrong, 0);
 }
 
-static void test_channel__follows_the_releases(void **state)
+static void test_channel__follows_the_releases(void **)
 {
     static const struct row rows[] = {
         {"", "1.4.0", ""},
@@ -85,12 +85,11 @@ static void test_channel__follows_the_releases(void **state)
         {CHANNEL, "api:p/1.5.0&1.5.0+canary", "canary=1.5.0"},
     };
 
-    (void)state;
     check_rows(rows, COUNT(rows));
 }
 
 /* Plans sort their items by digest, so each pair is tried with both orders of the digests. */
-static void test_channel__goes_to_one_image_of_a_set(void **state)
+static void test_channel__goes_to_one_image_of_a_set(void **)
 {
     static const char *const rows[][2] = {
         {"1.5.0", "1.4.1"},     {"1.5.0", "1.5.0-alpine"},    {"1.5.0", "2.0.0-rc.1"},
@@ -98,7 +97,6 @@ static void test_channel__goes_to_one_image_of_a_set(void **state)
     };
     unsigned n_wrong = 0;
 
-    (void)state;
     for (size_t i = 0; i < 2 * COUNT(rows); i++) {
         const char *winner = i % 2 == 0 ? "a" : "b", *loser = i % 2 == 0 ? "b" : "a";
         const char *const *row = rows[i / 2];
@@ -115,16 +113,15 @@ static void test_channel__goes_to_one_image_of_a_set(void **state)
     assert_int_equal(n_wrong, 0);
 }
 
-static void test_channel__needs_room_among_the_tags(void **state)
+static void test_channel__needs_room_among_the_tags(void **)
 {
     struct story *story = story_tell(CHANNEL, "");
 
-    (void)state;
     assert_int_equal(story_request(story, "a/" FIFTEEN "+16").last.error, ERROR_INVALID);
     story_end(story);
 }
 
-static void test_hotfix__waits_beside_a_higher_version(void **state)
+static void test_hotfix__waits_beside_a_higher_version(void **)
 {
     static const struct row rows[] = {
         {CHANNEL, "1.4.0, ?1.5.0, ?1.4.1, =commit", "stable=1.5.0 1.4.1=1.4.1"},
@@ -146,11 +143,10 @@ static void test_hotfix__waits_beside_a_higher_version(void **state)
          "latest=a"},
     };
 
-    (void)state;
     check_rows(rows, COUNT(rows));
 }
 
-static void test_automatic__leaves_out_what_would_go_back(void **state)
+static void test_automatic__leaves_out_what_would_go_back(void **)
 {
     static const struct row rows[] = {
         {AUTO, "=forward, !1.5.0+latest, " AUTOMATIC ", !1.4.1+latest, " AUTOMATIC,
@@ -188,12 +184,11 @@ static void test_automatic__leaves_out_what_would_go_back(void **state)
         {AUTO CHANNEL, "1.4.0, !a/latest, =take, !a/1.5.0, " AUTOMATIC, "stable=a latest=a"},
     };
 
-    (void)state;
     check_rows(rows, COUNT(rows));
 }
 
 /* `image withdraw` sets no hold, which would keep every automatic promotion waiting. */
-static void test_automatic__brings_back_a_withdrawn_image_under_a_new_name(void **state)
+static void test_automatic__brings_back_a_withdrawn_image_under_a_new_name(void **)
 {
 #define OLD_LINE "b/2.0.0, a/1.4.0+canary, -b, "
     static const struct row rows[] = {
@@ -208,11 +203,10 @@ static void test_automatic__brings_back_a_withdrawn_image_under_a_new_name(void 
          "canary=a"},
     };
 
-    (void)state;
     check_rows(rows, COUNT(rows));
 }
 
-static void test_setting__is_one_tag_that_the_stage_accepts(void **state)
+static void test_setting__is_one_tag_that_the_stage_accepts(void **)
 {
     static const struct {
         unsigned level;
@@ -227,7 +221,6 @@ static void test_setting__is_one_tag_that_the_stage_accepts(void **state)
         {LEVEL_11, "", CHANNEL ",\"tags\":{\"channels\":[\"next\"]}", "add it there"},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct pipeline *pipeline = NULL;
         struct reason why = {""};

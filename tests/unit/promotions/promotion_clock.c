@@ -268,9 +268,8 @@ static void try_deadline(const struct deadline *deadline, const struct mistake *
     fixture_end(&world.fixture);
 }
 
-static void test_deadlines__follow_a_corrected_clock(void **state)
+static void test_deadlines__follow_a_corrected_clock(void **)
 {
-    (void)state;
     for (size_t i = 0; i < COUNT(deadlines); i++) {
         for (size_t k = 0; k < COUNT(mistakes); k++) {
             for (enum when when = BEFORE; when < WHENS; when++) {
@@ -308,12 +307,11 @@ static struct table_key end_new_session(struct world *world)
     return session;
 }
 
-static void test_revocations__do_not_depend_on_the_time(void **state)
+static void test_revocations__do_not_depend_on_the_time(void **)
 {
     struct table_key session;
     struct world world;
 
-    (void)state;
     open_world(&world, SHOP_LEVEL_OWN, "");
     put_robot_for(&world, 10 * YEAR_MS);
     session = end_new_session(&world);

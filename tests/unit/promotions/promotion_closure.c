@@ -223,7 +223,7 @@ static void promote_whole(struct catalog_fixture *fixture, const char *tag, size
     promotion_destroy(&promotion);
 }
 
-static void test_closure__the_largest_pushes_can_be_promoted(void **state)
+static void test_closure__the_largest_pushes_can_be_promoted(void **)
 {
     const size_t n = REFERENCES_MAX - 1;
     struct reference *references = memory_zero(n * sizeof *references);
@@ -233,7 +233,6 @@ static void test_closure__the_largest_pushes_can_be_promoted(void **state)
     struct shop_result result;
     char name[32];
 
-    (void)state;
     shop_open_at(&fixture, LEVEL_7 - 1);
     assert_int_equal(shop_gate(&fixture, "\"type\":\"shape\",\"noForeignLayers\":true"), OK);
     for (size_t i = 0; i < n; i++) {
@@ -314,9 +313,8 @@ static void test_closure__edges_are_bounded(void **state)
     assert_non_null(strstr(why.text, "100001st reference"));
 }
 
-static void count_manifest(void *data, const struct image_manifest *manifest)
+static void count_manifest(void *data, const struct image_manifest *)
 {
-    (void)manifest;
     ++*(unsigned *)data;
 }
 
@@ -421,12 +419,11 @@ static void run_sequence(struct catalog_fixture *fixture, unsigned seed, char ha
     fixture_hash(fixture, hash);
 }
 
-static void test_apply__is_deterministic(void **state)
+static void test_apply__is_deterministic(void **)
 {
     char first[65], second[65];
     unsigned seed;
 
-    (void)state;
     for (seed = 1; seed <= SEEDS_OF(8u); seed++) {
         struct catalog_fixture a, b;
 

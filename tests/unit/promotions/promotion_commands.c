@@ -15,12 +15,11 @@ static int setup(void **state)
     return 0;
 }
 
-static void test_id__has_more_than_one_random_digit(void **state)
+static void test_id__has_more_than_one_random_digit(void **)
 {
     const size_t n_time = 10;
     char id[PROMOTION_ID_SIZE + 1], last[2] = "";
 
-    (void)state;
     promotion_id_make(1, id);
     last[0] = id[PROMOTION_ID_SIZE - 1];
     assert_memory_equal(id, "0000000001", n_time);
@@ -73,11 +72,10 @@ static void test_commit__stores_each_new_plan_even_for_the_same_reason(void **st
     assert_int_equal(audited_count(fixture, "promotion.replanned"), 2);
 }
 
-static void test_commit__has_the_form_that_the_cluster_knows(void **state)
+static void test_commit__has_the_form_that_the_cluster_knows(void **)
 {
     const struct digest unchecked = {};
 
-    (void)state;
     for (unsigned level = LEVEL_7; level <= LEVEL_8; level++) {
         struct buffer command = fixture_command();
         char memory[PROMOTION_ID_SIZE + 1];

@@ -115,12 +115,11 @@ static void test_idempotency__the_last_keys_are_kept(void **state)
 }
 
 /* Nodes of 0.10 delete one key at a time, and all nodes must have the same ones. */
-static void test_idempotency__below_level_11_keeps_an_exact_number(void **state)
+static void test_idempotency__below_level_11_keeps_an_exact_number(void **)
 {
     struct catalog_fixture fixture;
     struct catalog_txn txn;
 
-    (void)state;
     shop_open_at(&fixture, LEVEL_10);
     (void)fixture_image(&fixture, "dev/shop/web", "web-1", "1.0");
     for (unsigned i = 0; i <= IDEMPOTENCY_KEPT; i++) {

@@ -217,11 +217,10 @@ static void print_difference(struct catalog_fixture *fixture, size_t place, stru
     catalog_read_end(&txn);
 }
 
-static void test_difference__stories(void **state)
+static void test_difference__stories(void **)
 {
     size_t n_wrong = 0;
 
-    (void)state;
     for (size_t i = 0; i < sizeof stories / sizeof *stories; i++) {
         struct catalog_fixture fixture;
         struct buffer answer;
@@ -241,9 +240,8 @@ static void test_difference__stories(void **state)
     assert_int_equal(n_wrong, 0);
 }
 
-static void test_difference__rejections_are_indexed_from_level_9_on(void **state)
+static void test_difference__rejections_are_indexed_from_level_9_on(void **)
 {
-    (void)state;
     for (unsigned level = LEVEL_9 - 1; level <= LEVEL_9; level++) {
         struct catalog_fixture fixture;
         struct promotion rejected;
@@ -280,12 +278,11 @@ static void assert_difference(struct story *story, const char *steps, const char
     buffer_release(&answer);
 }
 
-static void test_difference__a_rejected_set_counts_until_another_of_its_images_changes(void **state)
+static void test_difference__a_rejected_set_counts_until_another_of_its_images_changes(void **)
 {
     static const char *const rows[][2] = {{"!1.0.0, !api:2.0.0, ?1.0.0&api:2.0.0", "!api:2.1.0"},
                                           {"!1.0.0, !zoo:2.0.0, ?1.0.0&zoo:2.0.0", "!zoo:2.1.0"}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         struct story *story = story_tell(NULL, rows[i][0]);
 
@@ -297,7 +294,7 @@ static void test_difference__a_rejected_set_counts_until_another_of_its_images_c
     }
 }
 
-static void test_difference__reads_only_the_first_32_tags_of_an_image(void **state)
+static void test_difference__reads_only_the_first_32_tags_of_an_image(void **)
 {
     static const char *const rows[][2] = {
         {"1.2.3+1.2, !1.2.4, !1.2.4/0x{31}+1.2", "upgrade 1.2.4+1.2"},
@@ -308,7 +305,6 @@ static void test_difference__reads_only_the_first_32_tags_of_an_image(void **sta
         {"a/0aaaaaa, b/1bbbbbb, !a/0x{32}+2cccccc", "upgrade 0x0001"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         struct story *story = story_tell(NULL, "");
 

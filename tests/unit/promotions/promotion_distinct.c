@@ -110,11 +110,10 @@ static unsigned most_filled(const unsigned *fits, size_t first, size_t n, unsign
     return most;
 }
 
-static void test_seats__as_few_stay_empty_as_in_the_best_seating(void **state)
+static void test_seats__as_few_stay_empty_as_in_the_best_seating(void **)
 {
     unsigned wanted[RULES] = {1, 2, 1}, fits[PEOPLE + 1];
 
-    (void)state;
     for (unsigned all = 0; all < 1u << (RULES * PEOPLE); all++) {
         struct seats seats = {.wanted = {1, 2, 1}};
         unsigned lacking, filled;

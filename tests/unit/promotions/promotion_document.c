@@ -86,11 +86,10 @@ static const char whole[] =
     "'type':'any','gates':[{'id':'x1','type':'soak','min':'1h'},{'id':'x2','type':'age',"
     "'maxAge':'1d'}]}]}]}";
 
-static void test_pipeline__each_member_has_one_type(void **state)
+static void test_pipeline__each_member_has_one_type(void **)
 {
     char *text = strdup(whole);
 
-    (void)state;
     for (char *c = text; *c != '\0'; c++) {
         *c = *c == '\'' ? '"' : *c;
     }

@@ -50,11 +50,10 @@ static void test_groups__who_is_in_them_may_approve(void **state)
 }
 
 /* Older members know such a name as that of a user, and count it as one. */
-static void test_groups__are_refused_as_older_members_do(void **state)
+static void test_groups__are_refused_as_older_members_do(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     shop_open_at(&fixture, 2);
     assert_int_equal(shop_pipeline(&fixture, "shop", NAMED("\"group:release\"")), ERROR_INVALID);
     assert_int_equal(shop_pipeline(&fixture, "shop", NAMED("\"group:release\",\"bob\"")), OK);
@@ -67,12 +66,11 @@ static void test_groups__are_refused_as_older_members_do(void **state)
     "{\"name\":\"prod\",\"repos\":\"prod/shop/*\",\"write\":\"promotion-only\"," in_stage          \
     "\"from\":\"dev\"}]}"
 
-static void test_groups__decide_changes_and_overrides_only_after_an_upgrade(void **state)
+static void test_groups__decide_changes_and_overrides_only_after_an_upgrade(void **)
 {
     static const char *const documents[] = {WITH("\"changes\":" TWO_OF_A_GROUP ",", ""),
                                             WITH("", "\"override\":" TWO_OF_A_GROUP ",")};
 
-    (void)state;
     for (size_t i = 0; i < sizeof documents / sizeof documents[0]; i++) {
         struct catalog_fixture fixture;
 

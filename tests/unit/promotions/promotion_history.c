@@ -94,7 +94,7 @@ static void open_shop(struct catalog_fixture *fixture, const char *settings, boo
     }
 }
 
-static void test_history__tells_what_the_record_says(void **state)
+static void test_history__tells_what_the_record_says(void **)
 {
     static const struct {
         const char *story;
@@ -153,7 +153,6 @@ static void test_history__tells_what_the_record_says(void **state)
         {"1.4.0+lts,15.0.0+stable,-15.0.0,1.5.0+stable", false, ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < 2 * COUNT(cases); i++) {
         const char *story = cases[i / 2].story, *wanted = cases[i / 2].text;
         bool is_forward_only = i % 2 == 1;
@@ -175,13 +174,12 @@ static void test_history__tells_what_the_record_says(void **state)
     }
 }
 
-static void test_history__names_a_rejection(void **state)
+static void test_history__names_a_rejection(void **)
 {
     struct catalog_fixture fixture;
     struct release_result first;
     char text[GATE_TEXT_SIZE];
 
-    (void)state;
     open_shop(
         &fixture,
         ",\"gates\":[{\"id\":\"r\",\"type\":\"approvals\",\"rules\":[{\"users\":[\"bob\"]}]}]",
@@ -207,12 +205,11 @@ static void override_history(struct catalog_fixture *fixture, const char *actor,
     assert_int_equal(shop_result_of(fixture, &command).status, OK);
 }
 
-static void test_forward_only__can_be_overridden(void **state)
+static void test_forward_only__can_be_overridden(void **)
 {
     struct catalog_fixture fixture;
     struct release_result last;
 
-    (void)state;
     open_shop(&fixture, OVERRIDE, true);
     last = tell(&fixture, "1.4.0+stable,1.5.0+stable,1.4.0+stable");
     override_history(&fixture, "alice", last.name);

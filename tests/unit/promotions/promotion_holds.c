@@ -165,7 +165,7 @@ static void describe_holds(struct catalog_fixture *fixture, struct buffer *out)
 }
 
 /* A team can lift its own hold, so that hold does not stand in for an administrator's. */
-static void test_rollback__adds_a_hold_unless_an_equally_strong_one_covers_it(void **state)
+static void test_rollback__adds_a_hold_unless_an_equally_strong_one_covers_it(void **)
 {
     const enum rollback_hold one = ROLLBACK_HOLDS_REPOSITORY, all = ROLLBACK_HOLDS_STAGE;
     const struct {
@@ -180,7 +180,6 @@ static void test_rollback__adds_a_hold_unless_an_equally_strong_one_covers_it(vo
         {{"lead", "web", one}, {"root", "web", one}, "prod/shop/web by a team; prod/shop/web; "},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) {
         struct buffer holds = fixture_command();
         struct catalog_fixture fixture;
@@ -198,13 +197,12 @@ static void test_rollback__adds_a_hold_unless_an_equally_strong_one_covers_it(vo
     }
 }
 
-static void test_withdrawal__holds_no_automatic_promotion(void **state)
+static void test_withdrawal__holds_no_automatic_promotion(void **)
 {
     struct catalog_fixture fixture;
     struct release_result withdrawal;
     struct digest first, second;
 
-    (void)state;
     release_fixture_open(&fixture, SHOP_LEVEL_OWN, ",\"auto\":\"newest\"", "");
     first = release_push(&fixture, "old", "1.0.0");
     second = release_push(&fixture, "new", "2.0.0");
@@ -281,9 +279,8 @@ static void test_search__passes_over_the_holds_that_are_about_to_be_lifted(void 
     assert_string_equal(check_holds(fixture, both).blocking, "");
 }
 
-static void test_outcome__is_that_of_a_hold_by_its_type_and_not_by_its_id(void **state)
+static void test_outcome__is_that_of_a_hold_by_its_type_and_not_by_its_id(void **)
 {
-    (void)state;
     for (enum hold_kind kind = HOLD_FREEZE; kind <= HOLD_AUTOMATIC; kind++) {
         assert_true(hold_is_outcome(&(struct gate_outcome){.type = hold_kind_name(kind)}));
     }
@@ -291,12 +288,11 @@ static void test_outcome__is_that_of_a_hold_by_its_type_and_not_by_its_id(void *
 }
 
 /* The text is stored, so members of the first release must agree with it. They name no time. */
-static void test_refusal__says_when_the_hold_ends(void **state)
+static void test_refusal__says_when_the_hold_ends(void **)
 {
     static const unsigned levels[] = {LEVEL_FIRST, SHOP_LEVEL_OWN};
     char end[CLOCK_TEXT_MAX];
 
-    (void)state;
     clock_format(HOUR_MS, end);
     for (size_t i = 0; i < COUNT(levels); i++) {
         struct catalog_fixture fixture;

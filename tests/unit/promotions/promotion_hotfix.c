@@ -255,11 +255,10 @@ static void test_version__compares_within_a_release_line(void **state)
     }
 }
 
-static void test_hotfix__is_refused_below_its_level(void **state)
+static void test_hotfix__is_refused_below_its_level(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     shop_open_at(&fixture, LEVEL_8 - 1);
     assert_int_equal(shop_pipeline(&fixture, "shop", PROD(ALLOWED)), ERROR_INVALID);
     assert_int_equal(shop_pipeline(&fixture, "shop", PROD(LINE("\"minor\""))), ERROR_INVALID);

@@ -176,9 +176,8 @@ static void check_key_is_spent(struct catalog_fixture *fixture)
 }
 
 /* Below LEVEL_10, a key records only the first promotion. */
-static void test_linked__a_key_is_spent_once_the_history_lacks_a_part(void **state)
+static void test_linked__a_key_is_spent_once_the_history_lacks_a_part(void **)
 {
-    (void)state;
     for (unsigned level = LEVEL_9; level <= LEVEL_10; level++) {
         struct catalog_fixture fixture;
 
@@ -229,11 +228,10 @@ static void test_linked__all_stages_share_the_size_limit_of_one_promotion(void *
     assert_int_equal(shop_create(*state, "A", "eu", DEV, "1.0").status, OK);
 }
 
-static void test_linked__both_commands_require_their_level(void **state)
+static void test_linked__both_commands_require_their_level(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     shop_open_at(&fixture, LEVEL_8 - 1);
     (void)fixture_image(&fixture, DEV, "one", "1.0");
     assert_int_equal(shop_pipeline(&fixture, "shop", DOCUMENT), OK);
@@ -243,14 +241,13 @@ static void test_linked__both_commands_require_their_level(void **state)
     fixture_release(&fixture);
 }
 
-static void test_linked__a_request_has_the_worst_state(void **state)
+static void test_linked__a_request_has_the_worst_state(void **)
 {
     static const char *const cases[][3] = {{"committed", "committed", "committed"},
                                            {"committed", "ready", "ready"},
                                            {"rejected", "evaluating", "rejected"},
                                            {"committed", "new", "new"}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         json_t *list = json_pack("[{s:s, s:s}, {s:s, s:s}]", "to", "eu", "state", cases[i][0], "to",
                                  "us", "state", cases[i][1]);

@@ -95,9 +95,8 @@ static bool has_union(struct conflict *conflict, const char *repository)
     return digest_equal(&tagged, &both);
 }
 
-static void test_merge__the_promotion_waits_and_both_stages_get_everything(void **state)
+static void test_merge__the_promotion_waits_and_both_stages_get_everything(void **)
 {
-    (void)state;
     for (size_t i = 0; i < 2; i++) {
         struct conflict conflict;
         struct catalog_fixture *fixture = &conflict.fixture;
@@ -171,7 +170,7 @@ static void close_the_source(struct conflict *conflict)
     assert_int_equal(fixture_apply(&conflict->fixture, &command), OK);
 }
 
-static void test_merge__a_wrong_one_changes_nothing(void **state)
+static void test_merge__a_wrong_one_changes_nothing(void **)
 {
     static const struct {
         const char *name;
@@ -189,7 +188,6 @@ static void test_merge__a_wrong_one_changes_nothing(void **state)
         {"the source is read-only", close_the_source, ERROR_DENIED},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct conflict conflict;
         enum error error;
@@ -206,13 +204,12 @@ static void test_merge__a_wrong_one_changes_nothing(void **state)
 }
 
 /* Logs from below LEVEL_7 have merges from an open stage into a closed one. */
-static void test_merge__is_checked_like_a_promotion_only_from_its_level_on(void **state)
+static void test_merge__is_checked_like_a_promotion_only_from_its_level_on(void **)
 {
     const struct promotion promotion = {
         .pipeline = text_of("shop"), .from = text_of("test"), .to = text_of("prod")};
     const struct attachment_merge back = {.source = text_of("test/a"), .target = text_of("prod/a")};
 
-    (void)state;
     for (unsigned level = LEVEL_6; level <= LEVEL_7; level++) {
         struct catalog_fixture fixture;
         struct catalog_txn txn;

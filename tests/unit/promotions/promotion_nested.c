@@ -17,15 +17,13 @@ static void begin(struct catalog_fixture *fixture, unsigned level, unsigned dept
     raise_level(fixture, level);
 }
 
-static void count_manifest(void *data, const struct image_manifest *manifest)
+static void count_manifest(void *data, const struct image_manifest *)
 {
-    (void)manifest;
     ++*(unsigned *)data;
 }
 
-static void test_gates__see_the_depth_of_their_level(void **state)
+static void test_gates__see_the_depth_of_their_level(void **)
 {
-    (void)state;
     for (unsigned level = LEVEL_7; level <= LEVEL_8; level++) {
         unsigned limit = level == LEVEL_8 ? 8 : 3;
         struct catalog_fixture fixture;
@@ -49,11 +47,10 @@ static void test_gates__see_the_depth_of_their_level(void **state)
     }
 }
 
-static void test_promotion__a_shortcut_does_not_hide_the_depth(void **state)
+static void test_promotion__a_shortcut_does_not_hide_the_depth(void **)
 {
     static const unsigned children[] = {0, 8};
 
-    (void)state;
     for (unsigned level = LEVEL_7; level <= LEVEL_8; level++) {
         struct catalog_fixture fixture;
 
@@ -68,9 +65,8 @@ static void test_promotion__a_shortcut_does_not_hide_the_depth(void **state)
     }
 }
 
-static void test_size__a_partly_read_image_allows_no_growth(void **state)
+static void test_size__a_partly_read_image_allows_no_growth(void **)
 {
-    (void)state;
     for (unsigned level = LEVEL_7; level <= LEVEL_8; level++) {
         struct catalog_fixture fixture;
 
@@ -90,9 +86,8 @@ static void test_size__a_partly_read_image_allows_no_growth(void **state)
     }
 }
 
-static void test_approvals__anybody_may_have_built_an_unread_part(void **state)
+static void test_approvals__anybody_may_have_built_an_unread_part(void **)
 {
-    (void)state;
     for (unsigned level = LEVEL_7; level <= LEVEL_8; level++) {
         struct catalog_fixture fixture;
 
@@ -136,9 +131,8 @@ static bool is_kept(unsigned level, unsigned depth, enum guard guard)
     return n_removed == 0;
 }
 
-static void test_retention__leases_and_holds_reach_every_level(void **state)
+static void test_retention__leases_and_holds_reach_every_level(void **)
 {
-    (void)state;
     for (enum guard guard = LEASE_ON_IMAGE; guard <= HOLD_ON_IMAGE; guard++) {
         unsigned old_limit = guard == HOLD_ON_IMAGE ? 2 : 1;
 

@@ -218,7 +218,7 @@ static void test_override__a_document_that_lets_one_person_is_refused(void **sta
     }
 }
 
-static void test_override__a_second_one_adds_to_the_first(void **state)
+static void test_override__a_second_one_adds_to_the_first(void **)
 {
     static const struct {
         unsigned level;
@@ -234,7 +234,6 @@ static void test_override__a_second_one_adds_to_the_first(void **state)
         {SHOP_LEVEL_OWN, "size,soak", "soak,size", 0, HOUR_MS, "IMAGE_TOO_LARGE"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct catalog_fixture fixture;
 
@@ -255,7 +254,7 @@ static void test_override__a_second_one_adds_to_the_first(void **state)
 #define SOAK   "\"type\":\"soak\",\"min\":\"10h\""
 
 /* The fixture pushes as ci, and bob's account belongs to ci. alice is the requester. */
-static void test_override__of_approvals_needs_somebody_who_took_no_part(void **state)
+static void test_override__of_approvals_needs_somebody_who_took_no_part(void **)
 {
     static const struct {
         unsigned level;
@@ -275,7 +274,6 @@ static void test_override__of_approvals_needs_somebody_who_took_no_part(void **s
          false},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct catalog_fixture fixture;
         char document[1024];
@@ -340,11 +338,10 @@ static void test_override__is_refused_whole_if_any_gate_cannot_be_overridden(voi
 }
 
 /* Such a stage requires no people for an override, which must not mean that none are enough. */
-static void test_override__a_stage_without_the_setting_keeps_its_gates_at_every_level(void **state)
+static void test_override__a_stage_without_the_setting_keeps_its_gates_at_every_level(void **)
 {
     static const unsigned levels[] = {LEVEL_FIRST, LEVEL_8, SHOP_LEVEL_OWN};
 
-    (void)state;
     for (size_t i = 0; i < sizeof levels / sizeof levels[0]; i++) {
         struct catalog_fixture fixture;
 

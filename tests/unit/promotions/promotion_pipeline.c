@@ -18,11 +18,10 @@
 #define DEV  "{\"name\":\"dev\",\"repos\":\"dev/*\",\"write\":\"open\"}"
 #define PROD "{\"name\":\"prod\",\"repos\":\"prod/*\",\"write\":\"promotion-only\",\"from\":\"dev\""
 
-static void test_pipeline__a_denied_license_is_one(void **state)
+static void test_pipeline__a_denied_license_is_one(void **)
 {
     static const char *const licenses[] = {"GPL-2.0 OR MIT", "NOASSERTION", "GPL v2 or later"};
 
-    (void)state;
     for (size_t i = 0; i < 3; i++) {
         struct pipeline *pipeline = NULL;
         struct reason why = {""};
@@ -41,7 +40,7 @@ static void test_pipeline__a_denied_license_is_one(void **state)
     }
 }
 
-static void test_pipeline__refuses_with_the_place(void **state)
+static void test_pipeline__refuses_with_the_place(void **)
 {
     static const struct {
         const char *stages, *sentence;
@@ -106,7 +105,6 @@ static void test_pipeline__refuses_with_the_place(void **state)
     };
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct pipeline *pipeline = NULL;
         struct reason why = {""};
@@ -121,14 +119,13 @@ static void test_pipeline__refuses_with_the_place(void **state)
     }
 }
 
-static void test_pipeline__revision_is_of_the_meaning(void **state)
+static void test_pipeline__revision_is_of_the_meaning(void **)
 {
     static const char *const a = "{\"pipeline\":\"shop\",\"stages\":[" DEV "]}";
     static const char *const b =
         " { \"stages\": [ {\"write\":\"open\", \"repos\":\"dev/*\",\"name\":\"dev\"} ] }";
     struct pipeline *first, *second;
 
-    (void)state;
     assert_int_equal(pipeline_parse(bytes_of_string(a), BYTES_NONE, &first, NULL), OK);
     assert_int_equal(pipeline_parse(bytes_of_string(b), BYTES_LITERAL("shop"), &second, NULL), OK);
     assert_true(digest_equal(&first->revision, &second->revision));
@@ -138,14 +135,13 @@ static void test_pipeline__revision_is_of_the_meaning(void **state)
     pipeline_release(first);
 }
 
-static void test_any__is_mandatory_when_a_part_is(void **state)
+static void test_any__is_mandatory_when_a_part_is(void **)
 {
     static const char *const parts[] = {"", ",\"mandatory\":true"};
     struct pipeline *pipeline;
     char text[1024];
     size_t i;
 
-    (void)state;
     for (i = 0; i < 2; i++) {
         snprintf(text, sizeof text,
                  "{\"pipeline\":\"shop\",\"stages\":[" DEV "," PROD
@@ -174,12 +170,11 @@ static enum error parse_sized(size_t size, struct pipeline **out)
     return error;
 }
 
-static void test_pipeline__what_is_kept_can_be_read_again(void **state)
+static void test_pipeline__what_is_kept_can_be_read_again(void **)
 {
     struct pipeline *pipeline, *again;
     struct buffer kept;
 
-    (void)state;
     assert_int_equal(parse_sized(PIPELINE_SIZE_MAX - 18, &pipeline), OK);
     buffer_init(&kept, PIPELINE_SIZE_MAX);
     pipeline_write(pipeline, &kept);
@@ -203,11 +198,10 @@ static void check_view(const char *document, bool is_whole, const char *wanted)
     json_decref(value);
 }
 
-static void test_view__shows_the_path_of_webhooks_to_few(void **state)
+static void test_view__shows_the_path_of_webhooks_to_few(void **)
 {
 #define HOOK(url)                                                                                  \
     "{\"gates\":[{\"gates\":[{\"type\":\"webhook\",\"url\":\"" url "\"}]}],\"url\":\"a//b/c\"}"
-    (void)state;
     check_view(HOOK("https://h.example:1/s?k=1"), true, HOOK("https://h.example:1/s?k=1"));
     check_view(HOOK("https://h.example:1/s?k=1"), false, HOOK("https://h.example:1/ (hidden)"));
     check_view(HOOK("https://h.example?k=1"), false, HOOK("https://h.example/ (hidden)"));
@@ -215,7 +209,7 @@ static void test_view__shows_the_path_of_webhooks_to_few(void **state)
 #undef HOOK
 }
 
-static void test_duration__units_and_limits(void **state)
+static void test_duration__units_and_limits(void **)
 {
     static const struct {
         const char *text;
@@ -228,7 +222,6 @@ static void test_duration__units_and_limits(void **state)
     uint64_t ms;
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof good / sizeof good[0]; i++) {
         assert_int_equal(duration_parse(bytes_of_string(good[i].text), &ms, NULL), OK);
         assert_int_equal(ms, good[i].ms);
@@ -244,7 +237,7 @@ static void test_duration__units_and_limits(void **state)
     assert_string_equal(text, "0s");
 }
 
-static void test_pattern__overlap_is_exact(void **state)
+static void test_pattern__overlap_is_exact(void **)
 {
     static const struct {
         const char *a, *b;
@@ -257,7 +250,6 @@ static void test_pattern__overlap_is_exact(void **state)
     struct repository_pattern a, b;
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         assert_int_equal(repository_pattern_parse(bytes_of_string(cases[i].a), &a, NULL), OK);
         assert_int_equal(repository_pattern_parse(bytes_of_string(cases[i].b), &b, NULL), OK);
@@ -266,12 +258,11 @@ static void test_pattern__overlap_is_exact(void **state)
     }
 }
 
-static void test_pattern__maps_what_the_wildcard_stands_for(void **state)
+static void test_pattern__maps_what_the_wildcard_stands_for(void **)
 {
     struct repository_pattern from, to;
     struct buffer out;
 
-    (void)state;
     buffer_init(&out, 200);
     assert_int_equal(repository_pattern_parse(BYTES_LITERAL("dev/shop/**"), &from, NULL), OK);
     assert_int_equal(repository_pattern_parse(BYTES_LITERAL("prod/**-live"), &to, NULL), OK);

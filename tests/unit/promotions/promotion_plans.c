@@ -350,12 +350,11 @@ static void test_rollback__its_revision_must_exist_and_gives_the_time(void **sta
     promotion_destroy(&second);
 }
 
-static void test_rollback__terms_and_withdrawals_need_their_level(void **state)
+static void test_rollback__terms_and_withdrawals_need_their_level(void **)
 {
     struct catalog_fixture fixture;
     struct request request;
 
-    (void)state;
     open_at(&fixture, LEVEL_8);
     begin(&request, KIND_ROLLBACK);
     add(&request, "web", &(struct item){"test", "old", .tags = {"stable"}});
@@ -369,7 +368,7 @@ static void test_rollback__terms_and_withdrawals_need_their_level(void **state)
 }
 
 /* Old feature levels let a stage overlap with a remote or a virtual repository. */
-static void test_promotion__no_image_enters_a_remote_or_a_virtual_repository(void **state)
+static void test_promotion__no_image_enters_a_remote_or_a_virtual_repository(void **)
 {
     static const char document[] =
         "{\"stages\":[{\"name\":\"dev\",\"repos\":\"dev/shop/*\",\"write\":\"open\"},"
@@ -381,7 +380,6 @@ static void test_promotion__no_image_enters_a_remote_or_a_virtual_repository(voi
     const struct item item = {"dev", .image = "next"};
     struct catalog_fixture fixture;
 
-    (void)state;
     shop_open_at(&fixture, LEVEL_6);
     assert_int_equal(put_remote(&fixture, "hub", HUB_SETTINGS), OK);
     assert_int_equal(put_virtual(&fixture, "mix", "hub", NULL, NULL), OK);
@@ -400,7 +398,7 @@ static void test_promotion__no_image_enters_a_remote_or_a_virtual_repository(voi
 }
 
 /* If a remote overlaps with a stage, its images are there without having passed the gates. */
-static void test_promotion__no_image_of_a_remote_counts_as_promoted(void **state)
+static void test_promotion__no_image_of_a_remote_counts_as_promoted(void **)
 {
     static const char document[] =
         "{\"stages\":[{\"name\":\"dev\",\"repos\":\"dev/shop/*\",\"write\":\"open\"},"
@@ -415,7 +413,6 @@ static void test_promotion__no_image_of_a_remote_counts_as_promoted(void **state
                 {"the remote last", {"api/test", "hub/test"}, ERROR_INVALID}};
     struct catalog_fixture fixture;
 
-    (void)state;
     shop_open_at(&fixture, LEVEL_6);
     (void)fixture_image(&fixture, "api/test", "next", NULL);
     (void)fixture_image(&fixture, "web/test", "next", NULL);
@@ -439,12 +436,11 @@ static void test_promotion__no_image_of_a_remote_counts_as_promoted(void **state
 }
 
 /* The promotion of the part looks like a success, so the index gets one that shows the conflict. */
-static void test_automatic__an_index_is_planned_although_its_part_took_the_version(void **state)
+static void test_automatic__an_index_is_planned_although_its_part_took_the_version(void **)
 {
     struct catalog_fixture fixture;
     struct request request;
 
-    (void)state;
     release_fixture_open(&fixture, SHOP_LEVEL_OWN, ",\"tags\":{\"version\":\"semver\"}", "");
     push_service(&fixture, "dev/shop/web");
     begin(&request, KIND_PROMOTE);
@@ -657,7 +653,7 @@ static void test_sync__brings_something_if_any_image_has_a_new_attachment(void *
 
 /* --- requests for several stages -------------------------------------------------------------- */
 
-static void test_linked__stages_are_valid_and_different_and_no_rollback_has_several(void **state)
+static void test_linked__stages_are_valid_and_different_and_no_rollback_has_several(void **)
 {
     static const struct {
         const char *name, *stages[3];
@@ -675,7 +671,6 @@ static void test_linked__stages_are_valid_and_different_and_no_rollback_has_seve
         {"the second again", {"eu", "asia", "asia"}, KIND_PROMOTE, ERROR_INVALID, "asia"},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         const struct promotion_request request = {.kind = rows[i].kind};
         struct linked_stages stages = {.n = 0};
@@ -691,11 +686,10 @@ static void test_linked__stages_are_valid_and_different_and_no_rollback_has_seve
     }
 }
 
-static void test_linked__all_images_and_stages_share_the_limit_of_references(void **state)
+static void test_linked__all_images_and_stages_share_the_limit_of_references(void **)
 {
     struct promotion planned;
 
-    (void)state;
     promotion_init(&planned, 2);
     planned.items[0].closure.edges = 1;
     planned.items[1].closure.edges = CLOSURE_EDGES_MAX / 2 - 1;

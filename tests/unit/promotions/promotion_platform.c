@@ -22,11 +22,10 @@ static const char *const spellings[][6] = {
     {""},
 };
 
-static void test_platform__equals_its_spellings_and_nothing_else(void **state)
+static void test_platform__equals_its_spellings_and_nothing_else(void **)
 {
     const size_t n = sizeof spellings / sizeof spellings[0];
 
-    (void)state;
     for (size_t row = 0; row < n * n; row++) {
         for (const char *const *a = spellings[row / n]; *a != NULL; a++) {
             for (const char *const *b = spellings[row % n]; *b != NULL; b++) {
@@ -43,9 +42,8 @@ static bool includes(const char *wanted, const char *platform)
     return platform_includes(platform_read(text_of(wanted)), platform_read(text_of(platform)));
 }
 
-static void test_platform__without_a_variant_includes_all(void **state)
+static void test_platform__without_a_variant_includes_all(void **)
 {
-    (void)state;
     assert_true(includes("linux/arm", "linux/arm/v6"));
     assert_true(includes("linux/x86_64", "linux/amd64/v3"));
     assert_true(includes("linux/arm64/v8", "linux/arm64"));
@@ -85,9 +83,8 @@ static void assert_shape(unsigned level, const char *required, const char *code)
     fixture_release(&fixture);
 }
 
-static void test_platform__in_a_shape_gate(void **state)
+static void test_platform__in_a_shape_gate(void **)
 {
-    (void)state;
     assert_shape(SHOP_LEVEL_OWN, "\"linux/arm64\",\"linux/arm/v7\"", "");
     assert_shape(SHOP_LEVEL_OWN, "\"linux/arm64\",\"linux/aarch64\",\"linux/arm\"", "");
     assert_shape(SHOP_LEVEL_OWN, "\"linux/arm64\",\"linux/arm/v6\"", "PLATFORM_MISSING");

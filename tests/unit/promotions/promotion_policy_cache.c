@@ -69,9 +69,8 @@ struct member {
 
 static unsigned tried_name, tried_variant;
 
-static void inspect(struct catalog_txn *txn, struct json_t *difference)
+static void inspect(struct catalog_txn *txn, struct json_t *)
 {
-    (void)difference;
     assert_int_equal(variant_in(txn, names[tried_name]), tried_variant);
 }
 
@@ -174,9 +173,8 @@ static void check_member(struct member *member)
 }
 
 /* Two catalogs give the same names, numbers and indexes to different documents. */
-static void test_policy_load__follows_each_catalog(void **state)
+static void test_policy_load__follows_each_catalog(void **)
 {
-    (void)state;
     for (uint64_t number = 1; number <= SEEDS_OF(6); number++) {
         struct member members[2] = {{.variants = {}}, {.variants = {}}};
         uint64_t seed = number;
@@ -211,11 +209,10 @@ static void check_same_as_parser(const struct policy_record *record)
 }
 
 /* All records claim the same revision, and some have a changed byte. */
-static void test_policy_parse__does_not_trust_the_revision(void **state)
+static void test_policy_parse__does_not_trust_the_revision(void **)
 {
     uint64_t seed = 1;
 
-    (void)state;
     for (unsigned step = 0; step < 2000; step++) {
         struct policy_record record = {.name = text_of(names[draw(&seed, NAMES)]),
                                        .revision = digest_of_text("any")};

@@ -491,14 +491,13 @@ static uint64_t count_records(struct catalog_fixture *fixture, enum table table)
 }
 
 /* The image "c" is deleted too, because a promotion also stays if the next one is needed. */
-static void test_prune__keeps_a_set_while_any_of_its_images_exists(void **state)
+static void test_prune__keeps_a_set_while_any_of_its_images_exists(void **)
 {
     static const struct {
         const char *deletions;
         bool stays;
     } rows[] = {{"#api:a", true}, {"#b", true}, {"#api:a, #b", false}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         struct story *story = story_tell(NULL, "api:a&b");
         const struct release_result set = story->last;
@@ -515,7 +514,7 @@ static void test_prune__keeps_a_set_while_any_of_its_images_exists(void **state)
     }
 }
 
-static void test_prune__keeps_a_deleted_tag_only_if_it_was_a_version(void **state)
+static void test_prune__keeps_a_deleted_tag_only_if_it_was_a_version(void **)
 {
     struct story *story = story_tell(",\"tags\":{\"version\":\"*\"}", "a/1.0, $a, b/1.1, #a");
     struct catalog_txn txn;
@@ -523,7 +522,6 @@ static void test_prune__keeps_a_deleted_tag_only_if_it_was_a_version(void **stat
     struct digest signature = {};
     struct bytes tag;
 
-    (void)state;
     catalog_read(story->fixture.catalog, &txn);
     TAG_RECORD_FOR_EACH (tag, record, &txn, release_repository("test")) {
         signature = bytes_equal_string(tag, "1.1") ? signature : record.digest;
@@ -556,14 +554,13 @@ static void test_prune__keeps_the_tags_of_a_lost_image_for_their_lifetime(void *
     assert_int_equal(count_intervals(fixture, "tools/lint"), 0);
 }
 
-static void test_prune__waits_while_a_history_moves_to_a_new_name(void **state)
+static void test_prune__waits_while_a_history_moves_to_a_new_name(void **)
 {
     struct story *story = story_tell(NULL, "=open, ^a/b{5001}");
     struct catalog_fixture *fixture = &story->fixture;
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 
-    (void)state;
     story_play(story, "#a, #a, #a, #a, #a, #a, ^c/1.0"); /* Each deletion takes 1,000 tags. */
     command_repository_rename(&command, &id, text_of("admin"), text_of("test/shop/web"),
                               text_of("test/shop/site"), 0, NULL);
@@ -578,12 +575,11 @@ static void test_prune__waits_while_a_history_moves_to_a_new_name(void **state)
     story_end(story);
 }
 
-static void test_prune__counts_each_part_and_reads_none_that_is_kept_for_ever(void **state)
+static void test_prune__counts_each_part_and_reads_none_that_is_kept_for_ever(void **)
 {
     struct story *story = story_tell(NULL, "a/1.0, ^a/b{300}");
     struct catalog_txn txn;
 
-    (void)state;
     catalog_read(story->fixture.catalog, &txn);
     assert_int_equal(history_count(&txn, HISTORY_TAGS), 301);
     assert_int_equal(history_count(&txn, HISTORY_AUDIT), table_count(&txn, TABLE_AUDIT));

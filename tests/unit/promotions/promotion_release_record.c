@@ -18,7 +18,7 @@
 
 /* --- tags and lists --------------------------------------------------------------------------- */
 
-static void test_tag__is_a_channel_unless_it_names_one_build(void **state)
+static void test_tag__is_a_channel_unless_it_names_one_build(void **)
 {
     static const struct {
         const char *tag;
@@ -31,7 +31,6 @@ static void test_tag__is_a_channel_unless_it_names_one_build(void **state)
         {"canary-west", true, true, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct bytes tag = text_of(rows[i].tag);
 
@@ -43,7 +42,7 @@ static void test_tag__is_a_channel_unless_it_names_one_build(void **state)
     }
 }
 
-static void test_version__is_the_better_tag_in_either_order(void **state)
+static void test_version__is_the_better_tag_in_either_order(void **)
 {
     static const char *const rows[][2] = {{"1.4.2", "1.5"},
                                           {"1.5.0", "1.4.2"},
@@ -51,7 +50,6 @@ static void test_version__is_the_better_tag_in_either_order(void **state)
                                           {"1.4.2", "1.5.0-main"},
                                           {"1.4.2", "latest"}};
 
-    (void)state;
     for (size_t i = 0; i < 2 * COUNT(rows); i++) {
         const char *const *row = rows[i / 2];
         struct bytes first = release_version_choose(BYTES_NONE, text_of(row[i % 2]));
@@ -62,12 +60,11 @@ static void test_version__is_the_better_tag_in_either_order(void **state)
     }
 }
 
-static void test_list__forgets_its_oldest_channel_at_the_limit(void **state)
+static void test_list__forgets_its_oldest_channel_at_the_limit(void **)
 {
     static struct release_list list;
     char tag[16];
 
-    (void)state;
     for (unsigned i = 0; i <= RELEASE_CHANNELS_MAX; i++) {
         struct digest image;
 
@@ -83,11 +80,10 @@ static void test_list__forgets_its_oldest_channel_at_the_limit(void **state)
 }
 
 /* A request without a version that has waited is replaced at once, unless it takes a tag. */
-static void test_list__lets_an_earlier_request_lead_only_if_it_moves_a_tag(void **state)
+static void test_list__lets_an_earlier_request_lead_only_if_it_moves_a_tag(void **)
 {
     const struct digest later = digest_of_text("later"), earlier = digest_of_text("earlier");
 
-    (void)state;
     for (size_t moving = 0; moving <= 2; moving++) {
         struct release_list list = {.releases = {{.digest = later, .requested_ms = 2}}, .n = 1};
         struct release_entry entry = {.digest = earlier,
@@ -125,7 +121,7 @@ static void say_entry(struct story_view *view, const struct story *story, const 
 }
 
 /* The answer has the version and the tags. A '~' marks a channel, and a '^' a major tag. */
-static void test_entry__takes_its_version_and_major_tag_from_earlier_tags(void **state)
+static void test_entry__takes_its_version_and_major_tag_from_earlier_tags(void **)
 {
     static const struct story_row rows[] = {
         {"a/0a1b2c3+1", "1.9.1", "1.9.1: 1.9.1 ^1"},
@@ -133,13 +129,12 @@ static void test_entry__takes_its_version_and_major_tag_from_earlier_tags(void *
         {"a/1.9+1.9.1", "stable", "1.9.1: ~stable"},
     };
 
-    (void)state;
     story_check(rows, COUNT(rows), say_entry);
 }
 
 /* --- pushes, deletions and imports ------------------------------------------------------------ */
 
-static void test_releases__follow_what_happens_outside_of_promotions(void **state)
+static void test_releases__follow_what_happens_outside_of_promotions(void **)
 {
     static const struct story_row rows[] = {
         {"1.0.0+lts, 1.1.0+stable, 1.2.0, ~stable", "", "1.0.0 *1.2.0"},
@@ -161,7 +156,6 @@ static void test_releases__follow_what_happens_outside_of_promotions(void **stat
     };
     unsigned n_wrong = 0;
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct story *story = story_tell(NULL, rows[i].steps);
 
@@ -172,14 +166,13 @@ static void test_releases__follow_what_happens_outside_of_promotions(void **stat
     assert_int_equal(n_wrong, 0);
 }
 
-static void test_releases__of_an_invalid_name_are_none(void **state)
+static void test_releases__of_an_invalid_name_are_none(void **)
 {
     struct story *story = story_tell(NULL, "1.0.0");
     struct list_change change;
     struct story_view view;
     char name[2 * TABLE_KEY_MAX];
 
-    (void)state;
     memset(name, 'a', sizeof name);
     story_view_open(story, 0, &view);
     assert_false(
@@ -192,19 +185,18 @@ static void test_releases__of_an_invalid_name_are_none(void **state)
 
 /* --- withdrawals and presence ----------------------------------------------------------------- */
 
-static void say_withdrawal(struct story_view *view, const struct story *story, const char *image,
+static void say_withdrawal(struct story_view *view, const struct story *, const char *image,
                            struct story_answer *answer)
 {
     static const char *const states[] = {"none", "rollback", "name", "lifted", "unknown"};
     const struct digest digest = digest_of_text(image);
     const struct withdrawal found = withdrawal_find(&view->txn, view->part.only, &digest);
 
-    (void)story;
     story_say(answer, "%s%s", states[found.state],
               found.promotion[0] != '\0' ? " by promotion" : "");
 }
 
-static void test_withdrawal__is_the_last_event_of_the_image(void **state)
+static void test_withdrawal__is_the_last_event_of_the_image(void **)
 {
     static const struct story_row rows[] = {
         {"^1.0.0", "1.0.0", "none"},
@@ -214,15 +206,13 @@ static void test_withdrawal__is_the_last_event_of_the_image(void **state)
         {"2.0.0, 1.9.1, -1.9.1", "1.9.1", "name by promotion"},
     };
 
-    (void)state;
     story_check(rows, COUNT(rows), say_withdrawal);
 }
 
 /* The rollback reads the last 256 moves of a tag, and here the one that it restores is the first.
  */
-static void test_withdrawal__by_a_tag_covers_only_the_moves_that_are_certain(void **state)
+static void test_withdrawal__by_a_tag_covers_only_the_moves_that_are_certain(void **)
 {
-    (void)state;
     for (unsigned n_pushes = 253; n_pushes <= 254; n_pushes++) {
         struct story *story = story_tell(NULL, "=open, a/stable");
 
@@ -236,7 +226,7 @@ static void test_withdrawal__by_a_tag_covers_only_the_moves_that_are_certain(voi
     }
 }
 
-static void say_presence(struct story_view *view, const struct story *story, const char *image,
+static void say_presence(struct story_view *view, const struct story *, const char *image,
                          struct story_answer *answer)
 {
     static const char *const names[] = {"in stage",  "no tag",    "rolled back",
@@ -244,7 +234,6 @@ static void say_presence(struct story_view *view, const struct story *story, con
     const struct digest digest = digest_of_text(image);
     size_t left = 100;
 
-    (void)story;
     story_say(answer, "%s",
               names[presence_find(&view->txn, view->part.stage, view->part.only, &digest, &left)]);
     if (left < 100) {
@@ -256,7 +245,7 @@ static void say_presence(struct story_view *view, const struct story *story, con
 
 /* Below level 9, the answer also has the reads, on which all members must agree. A tag and an
  * interval count as 1, and a promotion that took a tag from the image as 20. */
-static void test_presence__needs_a_tag_and_no_withdrawal(void **state)
+static void test_presence__needs_a_tag_and_no_withdrawal(void **)
 {
     static const struct story_row rows[] = {
         {"1.0.0, 1.1.0", "1.0.0", "in stage"},
@@ -275,19 +264,17 @@ static void test_presence__needs_a_tag_and_no_withdrawal(void **state)
         {"level 8: " CUT_SUCCESSOR ", =forget, =upgrade, =migrate", "1.0.0", "forgotten"},
     };
 
-    (void)state;
     story_check(rows, COUNT(rows), say_presence);
 }
 
 /* The index 2 lists the platforms 0 and 1, and the index 4 lists the platform 3. */
-static void test_presence__of_a_platform_follows_its_index_unless_it_has_a_tag(void **state)
+static void test_presence__of_a_platform_follows_its_index_unless_it_has_a_tag(void **)
 {
     static const struct story_row rows[] = {
         {"", "0", "rolled back"}, {"", "1", "in stage"}, {"", "3", "no tag"}};
     struct story *story = story_tell(NULL, "!0/, !1/, !3/");
     struct story_view view;
 
-    (void)state;
     assert_int_equal(nested_put(&story->fixture, "dev/shop/web", 2, (unsigned[]){0, 1}, 2, NULL),
                      OK);
     assert_int_equal(nested_put(&story->fixture, "dev/shop/web", 4, (unsigned[]){3}, 1, NULL), OK);
@@ -314,7 +301,7 @@ static void say_undone(struct story_view *view, const struct story *story, const
     story_say(answer, web_ms != 0 ? "undone" : "valid");
 }
 
-static void test_kept_tag__is_undone_only_by_a_rollback_to_before_it(void **state)
+static void test_kept_tag__is_undone_only_by_a_rollback_to_before_it(void **)
 {
     static const struct story_row rows[] = {
         {"1.0.0, 1.0.0/1.1.0, <1", "1.1.0", "undone"},
@@ -324,16 +311,14 @@ static void test_kept_tag__is_undone_only_by_a_rollback_to_before_it(void **stat
         {"1.0.0, 1.0.0/1.1.0", "1.1.0", "valid"},
     };
 
-    (void)state;
     story_check(rows, COUNT(rows), say_undone);
 }
 
-static void say_kept_since(struct story_view *view, const struct story *story, const char *unused,
+static void say_kept_since(struct story_view *view, const struct story *, const char *unused,
                            struct story_answer *answer)
 {
     uint64_t ms = level_8_revisions_since(&view->txn, view->part.stage, view->part.only);
 
-    (void)story;
     (void)unused;
     if (ms == 0 || ms == UINT64_MAX) {
         story_say(answer, ms == 0 ? "all" : "none");
@@ -344,7 +329,7 @@ static void say_kept_since(struct story_view *view, const struct story *story, c
     }
 }
 
-static void test_level_8__keeps_the_last_revisions_or_all_if_it_cannot_tell(void **state)
+static void test_level_8__keeps_the_last_revisions_or_all_if_it_cannot_tell(void **)
 {
     static const struct story_row rows[] = {
         {"level 8: 1.0.0, 1.1.0+1.1, 1.2.0+1.2", "", "from 2", KEEP(2)},
@@ -355,14 +340,13 @@ static void test_level_8__keeps_the_last_revisions_or_all_if_it_cannot_tell(void
         {"level 5: ^b/b{1000}, 1.0.0, =upgrade, 1.1.0", "", "all", KEEP(1)},
     };
 
-    (void)state;
     story_check(rows, COUNT(rows), say_kept_since);
 }
 
 /* --- precedents and succession ---------------------------------------------------------------- */
 
 /* The argument is the image that would enter, as NAME/TAGS. */
-static void say_precedent(struct story_view *view, const struct story *story, const char *image,
+static void say_precedent(struct story_view *view, const struct story *, const char *image,
                           struct story_answer *answer)
 {
     static const char *const kinds[] = {"none",    "older",    "rejected", "lowers",
@@ -371,7 +355,6 @@ static void say_precedent(struct story_view *view, const struct story *story, co
     struct promotion_request_item tags = {.n_tags = 0};
     struct precedent found;
 
-    (void)story;
     digest_of(DIGEST_SHA256, bytes_of(image, strcspn(image, "/")), &item.root);
     release_split_tags(strchr(image, '/') + 1, &tags);
     for (; item.n_tags < tags.n_tags; item.n_tags++) {
@@ -385,7 +368,7 @@ static void say_precedent(struct story_view *view, const struct story *story, co
 }
 
 /* A '!' in the answer means that forward_only refuses the image. */
-static void test_precedent__is_found_by_any_tag_and_any_trace(void **state)
+static void test_precedent__is_found_by_any_tag_and_any_trace(void **)
 {
     static const struct story_row rows[] = {
         {"a/1.4.0, b/1.5.0", "a/1.4.0", "replaced!"},
@@ -410,11 +393,10 @@ static void test_precedent__is_found_by_any_tag_and_any_trace(void **state)
         {"b/1.5.0+stable, !a/", "a/1.4.0+stable", "lowers! stable"},
     };
 
-    (void)state;
     story_check(rows, COUNT(rows), say_precedent);
 }
 
-static void test_overtaker__is_a_later_release_of_the_same_line(void **state)
+static void test_overtaker__is_a_later_release_of_the_same_line(void **)
 {
     static const char *const rows[][3] = {
         {"?1.4.3", "1.4.4", "1.4.4"},
@@ -424,7 +406,6 @@ static void test_overtaker__is_a_later_release_of_the_same_line(void **state)
         {"3.0.0, 1.5.0, ?1.4.3", "1.6.0", "none"},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct story *story = story_tell(NULL, rows[i][0]);
         struct promotion waiting = shop_load(&story->fixture, story->last.name);
@@ -445,7 +426,7 @@ static void test_overtaker__is_a_later_release_of_the_same_line(void **state)
     }
 }
 
-static void test_succession__goes_by_versions_and_then_by_requests(void **state)
+static void test_succession__goes_by_versions_and_then_by_requests(void **)
 {
     static const struct {
         const char *steps;
@@ -455,7 +436,6 @@ static void test_succession__goes_by_versions_and_then_by_requests(void **state)
                 {"?1.5.0, ?again/1.5.0", true},
                 {"?9fc0a1b, ?0a1b2c3", true}};
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct story *story = story_tell(NULL, rows[i].steps);
         struct promotion first = shop_load(&story->fixture, story->previous.name);

@@ -28,7 +28,7 @@ static void say_name(struct story_view *view, const struct story *story, const c
 }
 
 /* The argument has the tags with which a promotion names the story's first image. */
-static void test_name__is_the_most_telling_tag(void **state)
+static void test_name__is_the_most_telling_tag(void **)
 {
     static const struct story_row rows[] = {
         {"a/latest", "", ""},
@@ -44,7 +44,6 @@ static void test_name__is_the_most_telling_tag(void **state)
         {"a/1.4.2, ^a/0x{32}", "", "0x0001"},
     };
 
-    (void)state;
     story_check(rows, COUNT(rows), say_name);
 }
 
@@ -66,7 +65,7 @@ static void say_tags(struct story_view *view, const struct story *story, const c
 
 /* The answer has the tag of the story's first image, and at most as many channels as the argument.
  */
-static void test_tags__of_an_image_are_its_name_and_its_channels(void **state)
+static void test_tags__of_an_image_are_its_name_and_its_channels(void **)
 {
     static const struct story_row rows[] = {
         {"1.4.2+1.4+1, 1.4.2/stable+lts", "4", "1.4.2: lts stable"},
@@ -77,7 +76,6 @@ static void test_tags__of_an_image_are_its_name_and_its_channels(void **state)
         {"^a/1.0.0+b{999}, ^a/stable", "4", "1.0.0:"},
     };
 
-    (void)state;
     story_check(rows, COUNT(rows), say_tags);
 }
 
@@ -94,7 +92,7 @@ static void say_highest(struct story_view *view, const struct story *story, cons
     releases_close(&all);
 }
 
-static void test_highest__is_the_version_that_a_tool_would_select(void **state)
+static void test_highest__is_the_version_that_a_tool_would_select(void **)
 {
     static const struct story_row rows[] = {
         {"9fc0a1b", "", "no version"},
@@ -106,7 +104,6 @@ static void test_highest__is_the_version_that_a_tool_would_select(void **state)
         {"1.5.0+stable, 1.4.3+stable, ^1.4.3/b{998}", "", "1.4.3"},
     };
 
-    (void)state;
     story_check(rows, COUNT(rows), say_highest);
 }
 
@@ -123,7 +120,7 @@ static struct release_image image_of(const char *image, const char *name)
     return result;
 }
 
-static void test_change__goes_by_versions_and_then_by_arrival(void **state)
+static void test_change__goes_by_versions_and_then_by_arrival(void **)
 {
     static const struct {
         const char *before, *before_name, *after, *after_name;
@@ -145,7 +142,6 @@ static void test_change__goes_by_versions_and_then_by_arrival(void **state)
     struct story *story = story_tell(NULL, "!old, !new");
     struct story_view view;
 
-    (void)state;
     story_view_open(story, 0, &view);
     for (size_t i = 0; i < COUNT(rows); i++) {
         const struct release_image before = image_of(rows[i].before, rows[i].before_name);
@@ -188,7 +184,7 @@ static struct story_answer read_replaced(struct story *story, const char *image,
     return answer;
 }
 
-static void test_replaced__is_the_same_before_and_after_the_commit(void **state)
+static void test_replaced__is_the_same_before_and_after_the_commit(void **)
 {
     static const struct {
         const char *steps, *image, *answer;
@@ -211,7 +207,6 @@ static void test_replaced__is_the_same_before_and_after_the_commit(void **state)
     };
     unsigned n_wrong = 0;
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct story *story = story_tell(NULL, rows[i].steps);
 
@@ -247,7 +242,7 @@ static void say_final(struct story_view *view, const struct story *story, const 
     releases_close(&target);
 }
 
-static void test_channel__leaves_a_final_release_only_as_the_source_says(void **state)
+static void test_channel__leaves_a_final_release_only_as_the_source_says(void **)
 {
     static const struct story_row rows[] = {
         {"1.0.0+stable", "2.0.0-rc.1", "1.0.0"},
@@ -258,7 +253,6 @@ static void test_channel__leaves_a_final_release_only_as_the_source_says(void **
         {"0.9.0, 1.0.0+stable, <1", "2.0.0-rc.1", "may move"},
     };
 
-    (void)state;
     story_check(rows, COUNT(rows), say_final);
 }
 
@@ -284,7 +278,7 @@ static void say_lockfile(struct story_view *view, const struct story *story, con
 }
 
 /* The argument is a tag, or "*" for the leader. A '*' in the answer marks another leader. */
-static void test_lockfile__pins_the_release_that_its_rules_select(void **state)
+static void test_lockfile__pins_the_release_that_its_rules_select(void **)
 {
     static const struct story_row rows[] = {
         {"a/2.0.0, b/1.9.1+lts", "", "b/1.9.1 *2.0.0"},
@@ -303,18 +297,16 @@ static void test_lockfile__pins_the_release_that_its_rules_select(void **state)
         {"a/2.0.0, b/1.9.1, ~2.0.0, api:1.0.0", "*", "b/1.9.1", .revision = 3},
     };
 
-    (void)state;
     story_check(rows, COUNT(rows), say_lockfile);
 }
 
-static void test_lockfile__omits_a_chart_only_on_request(void **state)
+static void test_lockfile__omits_a_chart_only_on_request(void **)
 {
     struct story *story = story_tell(NULL, "=open");
     struct manifest_put chart = fixture_put_of("test/shop/web", "chart");
     struct lockfile_choice choice;
     struct story_view view;
 
-    (void)state;
     chart.artifact_type = text_of(ARTIFACT_CHART);
     assert_int_equal(fixture_put(&story->fixture, &chart), OK);
     story_play(story, "^image/2.0.0, ^chart/0.1.1{1}");
@@ -331,7 +323,7 @@ static void test_lockfile__omits_a_chart_only_on_request(void **state)
 
 /* --- the content of a stage ------------------------------------------------------------------- */
 
-static void test_content__has_only_the_tags_of_its_part(void **state)
+static void test_content__has_only_the_tags_of_its_part(void **)
 {
     static const struct {
         const char *name, *only, *after_repository, *after_tag, *tags;
@@ -348,7 +340,6 @@ static void test_content__has_only_the_tags_of_its_part(void **state)
     unsigned n_wrong = 0;
     struct story_view view;
 
-    (void)state;
     story_view_open(story, 0, &view);
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct story_answer answer = {""};
@@ -367,14 +358,13 @@ static void test_content__has_only_the_tags_of_its_part(void **state)
     assert_int_equal(n_wrong, 0);
 }
 
-static void test_content__of_a_cut_revision_is_refused_by_its_number(void **state)
+static void test_content__of_a_cut_revision_is_refused_by_its_number(void **)
 {
     struct story *story = story_tell(NULL, "a, b, c, d, e, #b, #c, #d, =forget");
     struct environment_instant instant;
     struct story_view view;
     struct reason why;
 
-    (void)state;
     story_view_open(story, 0, &view);
     for (unsigned revision = 0; revision <= 6; revision++) {
         bool is_cut = revision == 2 || revision == 3;

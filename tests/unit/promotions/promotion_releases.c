@@ -135,9 +135,8 @@ static void assert_nothing_is_recorded(struct story *story)
     catalog_read_end(&txn);
 }
 
-static void test_releases__follow_the_rules(void **state)
+static void test_releases__follow_the_rules(void **)
 {
-    (void)state;
     for (size_t i = 0; i < COUNT(histories); i++) {
         struct story *story = story_open(SHOP_LEVEL_OWN, "", "");
 
@@ -148,9 +147,8 @@ static void test_releases__follow_the_rules(void **state)
     }
 }
 
-static void test_releases__are_the_same_before_and_after_an_upgrade(void **state)
+static void test_releases__are_the_same_before_and_after_an_upgrade(void **)
 {
-    (void)state;
     for (size_t i = 0; i < COUNT(histories); i++) {
         const struct history *history = &histories[i];
         struct story *story;
@@ -171,9 +169,8 @@ static void test_releases__are_the_same_before_and_after_an_upgrade(void **state
     }
 }
 
-static void test_releases__from_before_the_upgrade_can_be_restored(void **state)
+static void test_releases__from_before_the_upgrade_can_be_restored(void **)
 {
-    (void)state;
     for (unsigned is_migrated = 0; is_migrated < 2; is_migrated++) {
         struct story *story = story_open(LEVEL_8, "", "");
 
@@ -190,13 +187,12 @@ static void test_releases__from_before_the_upgrade_can_be_restored(void **state)
     }
 }
 
-static void test_releases__beyond_the_limits_are_reported(void **state)
+static void test_releases__beyond_the_limits_are_reported(void **)
 {
     struct story *story = story_open(SHOP_LEVEL_OWN, "", "");
     static struct release_list list;
     char tag[32];
 
-    (void)state;
     story_play(story, "8.0.0+lts, 9.0.0"); /* Only its channel keeps the first one current. */
     for (unsigned i = 1; i <= RELEASE_LINES_MAX; i++) {
         release_read_list(&story->fixture, "test", 0, &list);
@@ -212,23 +208,21 @@ static void test_releases__beyond_the_limits_are_reported(void **state)
     story_end(story);
 }
 
-static void test_releases__of_a_revived_request_do_not_replace_later_ones(void **state)
+static void test_releases__of_a_revived_request_do_not_replace_later_ones(void **)
 {
     struct story *story = story_open(SHOP_LEVEL_OWN, "", "");
     struct release_result old = story_request(story, "9fc0a1b");
 
-    (void)state;
     story_play(story, "0a1b2c3");
     assert_true(release_commit(&story->fixture, old).is_committed);
     assert_answer(story, "a revived request", "*0a1b2c3", "the list");
     story_end(story);
 }
 
-static void test_releases__with_numbered_suffixes_are_variants_at_level_9(void **state)
+static void test_releases__with_numbered_suffixes_are_variants_at_level_9(void **)
 {
     struct story *story = story_open(LEVEL_9, "", "");
 
-    (void)state;
     story_play(story, "1.0.0-os1, 1.0.1-os2, 1.4.2, 1.4.2-hotfix1");
     assert_answer(story, "suffixes", "1.0.0-os1 1.0.1-os2 *1.4.2 @1.4.2-hotfix1", "level 9");
     story_end(story);
@@ -239,7 +233,7 @@ static void test_releases__with_numbered_suffixes_are_variants_at_level_9(void *
 #define TAGS(version) ",\"tags\":{\"version\":\"" version "\",\"channels\":[\"stable\"]}"
 #define LATER         ",\"gates\":[{\"id\":\"later\",\"type\":\"version\"}]"
 
-static void test_tags__short_ones_move_and_old_versions_stay_out(void **state)
+static void test_tags__short_ones_move_and_old_versions_stay_out(void **)
 {
     static const struct {
         const char *stage, *steps, *last;
@@ -267,7 +261,6 @@ static void test_tags__short_ones_move_and_old_versions_stay_out(void **state)
         {LATER, "1.4.0+stable, 1.5.0+stable", "1.4.0/1.5.1+stable", true, true},
     };
 
-    (void)state;
     for (size_t i = 0; i < 2 * COUNT(rows); i++) {
         bool is_old = i % 2 == 1;
         struct story *story = story_open(is_old ? LEVEL_9 : SHOP_LEVEL_OWN, rows[i / 2].stage, "");
@@ -286,7 +279,7 @@ static void test_tags__short_ones_move_and_old_versions_stay_out(void **state)
 
 /* --- retention and names ---------------------------------------------------------------------- */
 
-static void test_retention__keeps_patches_only_while_a_rollback_needs_them(void **state)
+static void test_retention__keeps_patches_only_while_a_rollback_needs_them(void **)
 {
     static const struct {
         const char *steps, *kept, *kept_at_level_9;
@@ -298,7 +291,6 @@ static void test_retention__keeps_patches_only_while_a_rollback_needs_them(void 
         {"1.0.0, 1.1.0, 1.2.0, <1, <3", "y-y", "y-y"},
     };
 
-    (void)state;
     for (size_t i = 0; i < 2 * COUNT(rows); i++) {
         struct story *story = story_open(i % 2 == 1 ? LEVEL_9 : SHOP_LEVEL_OWN,
                                          ",\"tags\":{\"keepRevisions\":2}", "");
@@ -323,7 +315,7 @@ static void test_retention__keeps_patches_only_while_a_rollback_needs_them(void 
     }
 }
 
-static void test_names__are_the_same_in_lists_and_lockfiles(void **state)
+static void test_names__are_the_same_in_lists_and_lockfiles(void **)
 {
     static const char *const rows[][2] = {
         {"a/1.4+sha-1a2b3c4, b/1.4+sha-5d6e7f8", "1.4"},
@@ -334,7 +326,6 @@ static void test_names__are_the_same_in_lists_and_lockfiles(void **state)
         {"9fc0a1b, 9fc0a1b/latest", "9fc0a1b"},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct story *story = story_open(SHOP_LEVEL_OWN, "", "");
         struct environment_part part = {.instant = ENVIRONMENT_NOW};
@@ -362,13 +353,12 @@ static void test_names__are_the_same_in_lists_and_lockfiles(void **state)
 
 /* --- what a withdrawal stops ------------------------------------------------------------------ */
 
-static void test_withdrawal__restarts_the_soak_time(void **state)
+static void test_withdrawal__restarts_the_soak_time(void **)
 {
     struct story *story = story_open(SHOP_LEVEL_OWN, "", SOAK);
     struct catalog_fixture *fixture = &story->fixture;
     struct release_result open;
 
-    (void)state;
     story_play(story, "1.0.0, 1.1.0");
     open = release_request(fixture, "prod", story_image(story, "1.1.0"), "1.1.0");
     story_play(story, "<1");
@@ -381,12 +371,11 @@ static void test_withdrawal__restarts_the_soak_time(void **state)
     story_end(story);
 }
 
-static void test_withdrawal__supersedes_what_its_user_has_not_seen(void **state)
+static void test_withdrawal__supersedes_what_its_user_has_not_seen(void **)
 {
     struct story *story = story_open(SHOP_LEVEL_OWN, "", "");
     struct release_result open;
 
-    (void)state;
     story_play(story, "1.0.0, 1.1.0");
     open = story_request(story, "1.1.0/next");
     story_play(story, "<1");
@@ -395,14 +384,13 @@ static void test_withdrawal__supersedes_what_its_user_has_not_seen(void **state)
     story_end(story);
 }
 
-static void test_rollback__of_a_retag_keeps_the_tag_out_of_the_next_stage(void **state)
+static void test_rollback__of_a_retag_keeps_the_tag_out_of_the_next_stage(void **)
 {
     struct story *story = story_open(SHOP_LEVEL_OWN, "", "");
     struct catalog_fixture *fixture = &story->fixture;
     const struct digest *image = story_image(story, "1.0.0");
     struct release_result old, retagged;
 
-    (void)state;
     story_play(story, "1.0.0+stable, 1.0.1+stable, <1, 1.0.0/1.1.0");
     old = release_request(fixture, "prod", image, "1.0.0+stable");
     retagged = release_request(fixture, "prod", image, "1.1.0");
@@ -437,7 +425,7 @@ static void assert_kept_tags(struct story *story, const char *name, const char *
     promotion_destroy(&rollback);
 }
 
-static void test_rollback__names_the_tags_that_stay_on_withdrawn_releases(void **state)
+static void test_rollback__names_the_tags_that_stay_on_withdrawn_releases(void **)
 {
     static const char *const cases[][3] = {
         {"1.0.0+stable, 1.1.0+stable", "<1", "1.1.0 "},
@@ -452,7 +440,6 @@ static void test_rollback__names_the_tags_that_stay_on_withdrawn_releases(void *
         {"api:2.0.0+stable&1.0.0, api:2.1.0+stable&1.1.0+stable", "<*1", "1.1.0 ~stable "},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(cases); i++) {
         struct story *story = story_open(SHOP_LEVEL_OWN, "", "");
         struct release_result open;
@@ -466,13 +453,12 @@ static void test_rollback__names_the_tags_that_stay_on_withdrawn_releases(void *
     }
 }
 
-static void test_withdrawal__passes_only_the_gates_that_are_not_about_content(void **state)
+static void test_withdrawal__passes_only_the_gates_that_are_not_about_content(void **)
 {
     struct story *story = story_open(SHOP_LEVEL_OWN, "", "");
     struct catalog_fixture *fixture = &story->fixture;
     struct release_result open;
 
-    (void)state;
     story_play(story, "2.0.0, 1.9.1");
     assert_int_equal(
         shop_pipeline(fixture, "shop",
@@ -495,11 +481,10 @@ static void test_withdrawal__passes_only_the_gates_that_are_not_about_content(vo
     story_end(story);
 }
 
-static void test_withdrawal__frees_short_tags_but_not_versions(void **state)
+static void test_withdrawal__frees_short_tags_but_not_versions(void **)
 {
     struct story *story = story_open(SHOP_LEVEL_OWN, "", "");
 
-    (void)state;
     story_play(story, "1.0.0, 1.1.0+1.1+next, <<1");
     assert_int_equal(story_request(story, "other/1.1.0").last.error, ERROR_CONFLICT);
     story_play(story, "1.1.1+1.1+next, 1.1.0");

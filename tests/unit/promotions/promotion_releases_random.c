@@ -703,15 +703,13 @@ static void run_worlds(bool is_forward_only)
                 seen.went_back > SEEDS);
 }
 
-static void test_releases__keep_their_invariants(void **state)
+static void test_releases__keep_their_invariants(void **)
 {
-    (void)state;
     run_worlds(false);
 }
 
-static void test_forward_only__a_repeated_job_changes_nothing(void **state)
+static void test_forward_only__a_repeated_job_changes_nothing(void **)
 {
-    (void)state;
     run_worlds(true);
 }
 
@@ -763,9 +761,8 @@ static struct buffer migrated_state(struct world *world)
     return state;
 }
 
-static void test_migration__does_not_depend_on_the_size_of_its_batches(void **state)
+static void test_migration__does_not_depend_on_the_size_of_its_batches(void **)
 {
-    (void)state;
     seen.rolled_back = 0;
     for (unsigned seed = 1; seed <= SEEDS / 4; seed++) {
         struct world *one = old_history(seed), *other = old_history(seed);

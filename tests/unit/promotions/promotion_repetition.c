@@ -352,13 +352,12 @@ static void test_achieved__a_pushed_image_or_one_without_receipts_passes_the_gat
     assert_true(ask(fixture, "D", (struct ask){}).is_repeat);
 }
 
-static void test_achieved__follows_rollbacks_in_both_stages(void **state)
+static void test_achieved__follows_rollbacks_in_both_stages(void **)
 {
     struct catalog_fixture fixture;
     struct release_result first, rollback;
     struct digest good, bad;
 
-    (void)state;
     release_fixture_open(&fixture, SHOP_LEVEL_OWN, "", "");
     good = release_push(&fixture, "good", "1.0.0");
     bad = release_push(&fixture, "bad", "1.0.1");
@@ -445,11 +444,10 @@ static void test_cancel__again_needs_the_same_permission(void **state)
     assert_int_equal(cancel(fixture, "eve", "A").error, ERROR_NOT_ELIGIBLE);
 }
 
-static void test_level__earlier_logs_know_no_repetition(void **state)
+static void test_level__earlier_logs_know_no_repetition(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     shop_open_at(&fixture, LEVEL_10 - 1);
     put_regions(&fixture, "", APPROVALS);
     (void)fixture_image(&fixture, WEB, "web", "1.0.0");

@@ -48,7 +48,7 @@ static void replace(struct bytes *field, const char *text)
     }
 }
 
-static void test_request__every_name_must_be_valid(void **state)
+static void test_request__every_name_must_be_valid(void **)
 {
     static const struct {
         const char *name;
@@ -72,7 +72,6 @@ static void test_request__every_name_must_be_valid(void **state)
         {"the tag of an expectation", false, .expected_tag = "-1"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         for (size_t at = 0; at < 2; at++) {
             struct draft draft;
@@ -93,11 +92,10 @@ static void test_request__every_name_must_be_valid(void **state)
     }
 }
 
-static void test_request__a_refusal_names_the_wrong_tag(void **state)
+static void test_request__a_refusal_names_the_wrong_tag(void **)
 {
     static const char *const tags[] = {"-a-long-and-invalid-tag", ATTACHMENT};
 
-    (void)state;
     for (size_t i = 0; i < 2; i++) {
         struct draft draft;
         struct reason why;
@@ -112,7 +110,7 @@ static void test_request__a_refusal_names_the_wrong_tag(void **state)
 #define NO_HOLD  .hold = ROLLBACK_HOLDS_NONE
 #define ONE_HOLD .hold = ROLLBACK_HOLDS_REPOSITORY
 
-static void test_request__the_terms_of_a_rollback_must_fit_its_items(void **state)
+static void test_request__the_terms_of_a_rollback_must_fit_its_items(void **)
 {
     static const struct {
         const char *name;
@@ -144,7 +142,6 @@ static void test_request__the_terms_of_a_rollback_must_fit_its_items(void **stat
         {"nothing leaves", false, KIND_ROLLBACK, 2, {NO_HOLD}, NULL, true, .has_no_tags = true},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         for (size_t at = 0; at < 2; at++) {
             struct draft draft;
@@ -162,7 +159,7 @@ static void test_request__the_terms_of_a_rollback_must_fit_its_items(void **stat
     }
 }
 
-static void test_request__each_limit_may_be_reached_but_not_passed(void **state)
+static void test_request__each_limit_may_be_reached_but_not_passed(void **)
 {
     static const struct {
         const char *name;
@@ -181,7 +178,6 @@ static void test_request__each_limit_may_be_reached_but_not_passed(void **state)
     char reason[PROMOTION_TEXT_MAX + 1];
     struct draft draft;
 
-    (void)state;
     draft_init(&draft);
     memset(reason, 'x', sizeof reason);
     for (size_t k = 0; k < PROMOTION_TAGS_MAX; k++) {

@@ -24,16 +24,13 @@ struct asking {
     char digest[DIGEST_TEXT_MAX];
 };
 
-static bool sees_all(const struct access_view *access, const struct promotion_item *item)
+static bool sees_all(const struct access_view *, const struct promotion_item *)
 {
-    (void)access;
-    (void)item;
     return true;
 }
 
-static bool sees_web(const struct access_view *access, const struct promotion_item *item)
+static bool sees_web(const struct access_view *, const struct promotion_item *item)
 {
-    (void)access;
     return bytes_equal(item->target, release_repository("test"));
 }
 
@@ -146,7 +143,7 @@ static void check_choices(const struct choice_row *rows, size_t n)
     assert_int_equal(n_wrong, 0);
 }
 
-static void test_choice__without_a_name_undoes_the_last_change(void **state)
+static void test_choice__without_a_name_undoes_the_last_change(void **)
 {
     static const struct choice_row rows[] = {
         {"1.0.0", {}, "first"},
@@ -171,11 +168,10 @@ static void test_choice__without_a_name_undoes_the_last_change(void **state)
         {"!1.0.0, =auto, !1.1.0, =auto, !1.1.0/1.2.0, =auto", {}, "2: +1.1.0", AUTOMATIC},
     };
 
-    (void)state;
     check_choices(rows, COUNT(rows));
 }
 
-static void test_choice__with_a_name_undoes_only_that_release(void **state)
+static void test_choice__with_a_name_undoes_only_that_release(void **)
 {
     static const struct choice_row rows[] = {
         {"1.0.0", {"1.0.0"}, "first"},
@@ -209,17 +205,15 @@ static void test_choice__with_a_name_undoes_only_that_release(void **state)
         {"1.0.0", {"@other"}, "absent"},
     };
 
-    (void)state;
     check_choices(rows, COUNT(rows));
 }
 
 /* In prod, the last set brings a new api, and only a further tag of the web from the set before. */
-static void test_choice__for_a_set_goes_before_its_earliest_change(void **state)
+static void test_choice__for_a_set_goes_before_its_earliest_change(void **)
 {
     static const char *const last_sets[] = {"api:2.1.0&1.1.0/stable, =auto",
                                             "1.1.0/stable&zoo:2.1.0, =auto"};
 
-    (void)state;
     for (size_t i = 0; i < COUNT(last_sets); i++) {
         struct story *story = story_open(SHOP_LEVEL_OWN, "", AUTOMATIC);
         struct rollback_choice choice;
@@ -236,7 +230,7 @@ static void test_choice__for_a_set_goes_before_its_earliest_change(void **state)
     }
 }
 
-static void test_choice__is_impossible_only_after_a_single_change(void **state)
+static void test_choice__is_impossible_only_after_a_single_change(void **)
 {
     static const char *const rows[][3] = {
         {"1.0.0", "no"},
@@ -247,7 +241,6 @@ static void test_choice__is_impossible_only_after_a_single_change(void **state)
     };
     unsigned n_wrong = 0;
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct story *story = story_tell(rows[i][2], rows[i][0]);
         struct story_answer answer = {""};
@@ -289,7 +282,7 @@ static void check_matches(const struct match_row *rows, size_t n,
     }
 }
 
-static void test_wish__awaits_a_promotion_that_brings_its_release(void **state)
+static void test_wish__awaits_a_promotion_that_brings_its_release(void **)
 {
     static const struct match_row rows[] = {
         {"its tag", "?1.1.0", {"1.1.0"}, true},
@@ -302,13 +295,12 @@ static void test_wish__awaits_a_promotion_that_brings_its_release(void **state)
         {"a rollback", "1.0.0+stable, 1.1.0+stable, ?<1", {"@1.0.0"}, false},
     };
 
-    (void)state;
     check_matches(rows, COUNT(rows), rollback_wish_awaits);
 }
 
 #define TWO "1.0.0+stable, 1.1.0+stable, "
 
-static void test_wish__led_only_to_a_rollback_with_the_same_terms(void **state)
+static void test_wish__led_only_to_a_rollback_with_the_same_terms(void **)
 {
     static const struct match_row rows[] = {
         {"the same wish", TWO "<1", {}, true},
@@ -333,7 +325,6 @@ static void test_wish__led_only_to_a_rollback_with_the_same_terms(void **state)
         {"there was no tag to delete", "a/stable, b/stable, <1", {.deletes_tags = true}, true},
     };
 
-    (void)state;
     check_matches(rows, COUNT(rows), rollback_wish_led_to);
 }
 
@@ -372,9 +363,8 @@ static const struct forward_row {
      "incident 2"},
 };
 
-static void test_forward_only__neither_undoes_nor_repeats_a_rollback(void **state)
+static void test_forward_only__neither_undoes_nor_repeats_a_rollback(void **)
 {
-    (void)state;
     for (const struct forward_row *row = forward_rows; row < forward_rows + COUNT(forward_rows);
          row++) {
         struct story *story = story_tell(NULL, row->steps);

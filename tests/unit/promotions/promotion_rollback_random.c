@@ -149,9 +149,8 @@ static void take_random_step(struct run *run)
     run->may_undo = may_undo;
 }
 
-static void test_rollback__always_leaves_a_release_that_can_be_rolled_back(void **state)
+static void test_rollback__always_leaves_a_release_that_can_be_rolled_back(void **)
 {
-    (void)state;
     for (unsigned seed = 0; seed < SEEDS; seed++) {
         const char *start = seed % 2 == 0 ? "" : "=forward, ";
         struct run run = {.story = story_tell(NULL, start),

@@ -126,7 +126,7 @@ static unsigned check_waiting(const struct waiting_row *row, bool is_forward_onl
     return story_compare(name, answer, row->answer);
 }
 
-static void test_waiting__stays_open_while_a_bad_release_is_current(void **state)
+static void test_waiting__stays_open_while_a_bad_release_is_current(void **)
 {
     static const struct waiting_row rows[] = {
         /* Backports and other services. */
@@ -209,14 +209,13 @@ static void test_waiting__stays_open_while_a_bad_release_is_current(void **state
     };
     unsigned n_wrong = 0;
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         n_wrong += check_waiting(&rows[i], false) + check_waiting(&rows[i], true);
     }
     assert_int_equal(n_wrong, 0);
 }
 
-static void test_waiting__follows_pushes_and_upgrades(void **state)
+static void test_waiting__follows_pushes_and_upgrades(void **)
 {
     static const struct waiting_row rows[] = {
         {"=open, " TWO, "<1", "^1.4.1", "same | *1.4.1 @1.4.0 -1.5.0 stable=1.4.0"},
@@ -230,7 +229,6 @@ static void test_waiting__follows_pushes_and_upgrades(void **state)
     };
     unsigned n_wrong = 0;
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         n_wrong += check_waiting(&rows[i], false);
     }
@@ -238,11 +236,10 @@ static void test_waiting__follows_pushes_and_upgrades(void **state)
 }
 
 /* The user is still there, and must see the new preview. */
-static void test_request__with_an_outdated_preview_is_superseded(void **state)
+static void test_request__with_an_outdated_preview_is_superseded(void **)
 {
     static const char *const after_request[] = {"", "api:a3/2.1.1"};
 
-    (void)state;
     for (size_t i = 0; i < COUNT(after_request); i++) {
         struct story *story = story_tell(NULL, SETS);
         struct promotion_request_item items[] = {
@@ -269,7 +266,7 @@ static void test_request__with_an_outdated_preview_is_superseded(void **state)
 
 /* --- the order -------------------------------------------------------------------------------- */
 
-static void test_order__a_ready_rollback_goes_first(void **state)
+static void test_order__a_ready_rollback_goes_first(void **)
 {
     /* The history, two requests, and what the commits of the first and the second answer. */
     static const char *const rows[][4] = {
@@ -291,7 +288,6 @@ static void test_order__a_ready_rollback_goes_first(void **state)
     };
     unsigned n_wrong = 0;
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows) + COUNT(reversed); i++) {
         bool is_reversed = i >= COUNT(rows);
         const char *const *row = is_reversed ? reversed[i - COUNT(rows)] : rows[i];
@@ -316,7 +312,7 @@ static void test_order__a_ready_rollback_goes_first(void **state)
 
 #define CANARY TWO ", 1.6.0+canary"
 
-static void test_claim__only_restores(void **state)
+static void test_claim__only_restores(void **)
 {
     static const struct claim {
         const char *steps, *image, *tags;
@@ -343,7 +339,6 @@ static void test_claim__only_restores(void **state)
         {TWO, "1.6.0", "", 0, false, KIND_SYNC},
     };
 
-    (void)state;
     for (const struct claim *row = rows; row < rows + COUNT(rows); row++) {
         struct story *story = story_tell(NULL, row->steps);
         struct promotion_request_item item = {
@@ -362,7 +357,7 @@ static void test_claim__only_restores(void **state)
     }
 }
 
-static void test_sync__does_not_bring_back_a_withdrawn_release(void **state)
+static void test_sync__does_not_bring_back_a_withdrawn_release(void **)
 {
     struct story *story = story_tell(NULL, TWO ", <1");
     struct promotion_request_item item = {.source = release_repository("dev"),
@@ -370,7 +365,6 @@ static void test_sync__does_not_bring_back_a_withdrawn_release(void **state)
     struct promotion_request sync = {.kind = KIND_SYNC, .items = &item, .n_items = 1};
     struct story_answer answer = {""};
 
-    (void)state;
     assert_true(
         release_commit(&story->fixture, release_send(&story->fixture, "test", &sync)).is_committed);
     say_stage(story, &answer);

@@ -90,11 +90,10 @@ static bool names_digest(const char *text, const struct digest *digest)
 
 /* --- tags and attachments --------------------------------------------------------------------- */
 
-static void test_set__each_expectation_guards_its_own_tag(void **state)
+static void test_set__each_expectation_guards_its_own_tag(void **)
 {
     const struct digest other = digest_of_text("another image");
 
-    (void)state;
     for (size_t wrong = 0; wrong <= 2; wrong++) { /* In the last round, both are right. */
         struct promotion_request_item items[2];
         struct promotion_expect expects[2];
@@ -193,11 +192,10 @@ static enum error admit(struct catalog_fixture *fixture, const char *name, struc
     return error;
 }
 
-static void test_set__one_read_only_target_keeps_all_images_out(void **state)
+static void test_set__one_read_only_target_keeps_all_images_out(void **)
 {
     static const unsigned levels[] = {LEVEL_6, LEVEL_7};
 
-    (void)state;
     for (size_t round = 0; round < 4; round++) {
         const char *closed = test[round % 2];
         const unsigned level = levels[round / 2];
@@ -243,9 +241,8 @@ static size_t count_leases(struct catalog_fixture *fixture,
     return n;
 }
 
-static void test_withdrawal__keeps_the_images_of_deleted_tags_unless_it_retires_them(void **state)
+static void test_withdrawal__keeps_the_images_of_deleted_tags_unless_it_retires_them(void **)
 {
-    (void)state;
     for (int is_retirement = 0; is_retirement < 2; is_retirement++) {
         struct promotion_request_item items[2];
         struct promotion_request request = withdrawal_of(items, 2);
@@ -452,7 +449,7 @@ static enum forecast foresee(struct catalog_fixture *fixture, const char *versio
     return !has_outcome ? NOTHING_TO_TELL : is_ruled_out ? RULED_OUT : WARNING;
 }
 
-static void test_history__rules_out_what_the_stage_took_out_or_would_refuse(void **state)
+static void test_history__rules_out_what_the_stage_took_out_or_would_refuse(void **)
 {
     static const struct {
         const char *name;
@@ -465,7 +462,6 @@ static void test_history__rules_out_what_the_stage_took_out_or_would_refuse(void
         {"forward_only", LEVEL_10, true, NOTHING_TO_TELL, WARNING, RULED_OUT, RULED_OUT},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct promotion_request_item item;
         struct catalog_fixture fixture;
@@ -490,12 +486,11 @@ static void test_history__rules_out_what_the_stage_took_out_or_would_refuse(void
     }
 }
 
-static void test_history__each_code_has_its_own_meaning(void **state)
+static void test_history__each_code_has_its_own_meaning(void **)
 {
     static const char *const codes[] = {"OLDER_RELEASE", "WAS_REJECTED", "WAS_REPLACED",
                                         "WAS_WITHDRAWN"};
 
-    (void)state;
     for (size_t i = 0; i < sizeof codes / sizeof codes[0]; i++) {
         assert_non_null(history_check_meaning(text_of(codes[i])));
         for (size_t k = 0; k < i; k++) {
@@ -522,9 +517,8 @@ static uint64_t sum_of(struct catalog_fixture *fixture, enum statistic statistic
     return sum;
 }
 
-static void test_statistics__the_lead_time_begins_with_the_push_of_the_newest_image(void **state)
+static void test_statistics__the_lead_time_begins_with_the_push_of_the_newest_image(void **)
 {
-    (void)state;
     for (size_t oldest = 0; oldest < 2; oldest++) {
         struct catalog_fixture fixture;
 

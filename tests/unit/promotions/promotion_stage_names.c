@@ -130,14 +130,13 @@ static size_t n_overlaps(struct catalog_fixture *fixture)
     return n;
 }
 
-static void test_globs__that_reach_under_a_first_component(void **state)
+static void test_globs__that_reach_under_a_first_component(void **)
 {
     static const char *const reach[] = {"live/*",  "live/a/b", "*/prod", "li*/x",  "**",
                                         "**-prod", "l**/x/y",  "live**", "live*/x"};
     static const char *const miss[] = {"live",     "*",        "live*",   "lives/*",
                                        "a/live/*", "*-live/x", "live-**", "x**"};
 
-    (void)state;
     for (size_t i = 0; i < sizeof reach / sizeof reach[0]; i++) {
         assert_true(repository_glob_reaches(text_of(reach[i]), text_of("live")));
     }
@@ -164,9 +163,8 @@ static void test_stage_first__nothing_comes_over_it(void **state)
     assert_true(is_answered(fixture, "all/shop/web"));
 }
 
-static void test_stage_last__is_refused_until_the_name_is_free(void **state)
+static void test_stage_last__is_refused_until_the_name_is_free(void **)
 {
-    (void)state;
     for (size_t i = 0; i < KINDS_N; i++) {
         struct catalog_fixture fixture;
 
@@ -259,9 +257,8 @@ static enum error apply_both(struct catalog_fixture *fixture, size_t first, stru
     return fixture_apply(fixture, &command);
 }
 
-static void test_bundle__is_judged_by_its_end(void **state)
+static void test_bundle__is_judged_by_its_end(void **)
 {
-    (void)state;
     for (size_t first = 0; first < 2; first++) {
         struct catalog_fixture fixture, *f = &fixture;
 
@@ -300,9 +297,8 @@ static void upgrade(struct catalog_fixture *fixture)
     shop_announce(fixture, 2, LEVEL_7);
 }
 
-static void test_stored__the_stage_wins_and_its_pipeline_can_change(void **state)
+static void test_stored__the_stage_wins_and_its_pipeline_can_change(void **)
 {
-    (void)state;
     for (size_t i = 0; i < KINDS_N; i++) {
         struct catalog_fixture fixture;
 
@@ -329,14 +325,13 @@ static bool name_visit(void *data, struct bytes name, struct bytes repository)
     return true;
 }
 
-static void test_stored__promotions_pass_a_virtual_from_the_new_level_on(void **state)
+static void test_stored__promotions_pass_a_virtual_from_the_new_level_on(void **)
 {
     struct catalog_fixture fixture;
     struct virtual_record record;
     struct catalog_txn txn;
     struct buffer names;
 
-    (void)state;
     open_overlapping(&fixture, &kinds[0]);
     assert_int_equal(shop_create(&fixture, "A", "live", "dev/shop/web", "1").status, ERROR_INVALID);
     upgrade(&fixture);
@@ -355,14 +350,13 @@ static void test_stored__promotions_pass_a_virtual_from_the_new_level_on(void **
     fixture_end(&fixture);
 }
 
-static void test_stored__a_remote_brings_nothing_from_the_new_level_on(void **state)
+static void test_stored__a_remote_brings_nothing_from_the_new_level_on(void **)
 {
     struct catalog_fixture fixture;
     struct buffer command = fixture_command();
     struct command_id id;
     struct cached_tag_update news = {.repository = text_of("live/web"), .tag = text_of("2")};
 
-    (void)state;
     open_overlapping(&fixture, &kinds[1]);
     news.digest = cache_one(&fixture, "live/web", "web", "1");
     upgrade(&fixture);
@@ -372,7 +366,7 @@ static void test_stored__a_remote_brings_nothing_from_the_new_level_on(void **st
     fixture_end(&fixture);
 }
 
-static void test_stored__what_a_remote_left_in_a_stage_goes_no_further(void **state)
+static void test_stored__what_a_remote_left_in_a_stage_goes_no_further(void **)
 {
     struct catalog_fixture fixture;
     struct shop_result result;
@@ -383,7 +377,6 @@ static void test_stored__what_a_remote_left_in_a_stage_goes_no_further(void **st
     struct environment_tag tag;
     bool is_listed = false;
 
-    (void)state;
     shop_open_at(&fixture, LEVEL_6);
     assert_int_equal(put_remote(&fixture, "test", HUB_SETTINGS), OK);
     (void)cache_one(&fixture, "test/shop/web", "web", "1");

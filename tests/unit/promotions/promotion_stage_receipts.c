@@ -529,11 +529,10 @@ static void test_receipts__outlast_retention_and_caches(void **state)
     assert_true(has(fixture, "A") && has(fixture, "B"));
 }
 
-static void test_receipts__need_their_level(void **state)
+static void test_receipts__need_their_level(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     shop_open_at(&fixture, LEVEL_7 - 1);
     assert_int_equal(shop_pipeline(&fixture, "shop", IN(RECEIPTS)), ERROR_INVALID);
     assert_int_equal(shop_pipeline(&fixture, "shop", WITH("")), OK);
@@ -542,11 +541,10 @@ static void test_receipts__need_their_level(void **state)
     fixture_end(&fixture);
 }
 
-static void test_receipts__a_quarantine_may_cover_an_unread_part(void **state)
+static void test_receipts__a_quarantine_may_cover_an_unread_part(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     shop_open_at(&fixture, LEVEL_7);
     assert_int_equal(shop_pipeline(&fixture, "shop", IN(RECEIPTS)), OK);
     nested_beyond_limit(&fixture, "dev/shop/web");
@@ -647,12 +645,11 @@ static void delete_and_collect(struct catalog_fixture *fixture, const char *repo
     catalog_read_end(&txn);
 }
 
-static void test_receipts__an_old_quarantine_covers_deep_platforms_and_outlasts_them(void **state)
+static void test_receipts__an_old_quarantine_covers_deep_platforms_and_outlasts_them(void **)
 {
     const struct digest top = nested_digest(12);
     struct catalog_fixture fixture;
 
-    (void)state;
     shop_open_at(&fixture, LEVEL_7);
     assert_int_equal(shop_pipeline(&fixture, "shop", IN(RECEIPTS)), OK);
     (void)push_build(&fixture, "0");
@@ -705,12 +702,11 @@ static struct digest push_same_content(struct catalog_fixture *fixture, const ch
     return put.digest;
 }
 
-static void test_quarantine__stops_the_same_content_from_its_level_on_and_outlasts_it(void **state)
+static void test_quarantine__stops_the_same_content_from_its_level_on_and_outlasts_it(void **)
 {
     struct catalog_fixture fixture;
     struct digest held;
 
-    (void)state;
     shop_open_at(&fixture, LEVEL_7);
     assert_int_equal(shop_pipeline(&fixture, "shop", IN(RECEIPTS)), OK);
     held = push_same_content(&fixture, "1");

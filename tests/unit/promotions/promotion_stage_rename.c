@@ -90,7 +90,7 @@ static void expect_neighbors(struct catalog_fixture *fixture)
     promotion_destroy(&b);
 }
 
-static void test_stage_rename__revisions_follow_the_repositories(void **state)
+static void test_stage_rename__revisions_follow_the_repositories(void **)
 {
     static const struct {
         const char *first, *second; /* Documents; the first may be NULL. */
@@ -112,7 +112,6 @@ static void test_stage_rename__revisions_follow_the_repositories(void **state)
         {REMOVED, STAGES(STAGE("prod", "us/shop/*")), "are replaced by those of stage us", 1, 0, 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct catalog_fixture fixture;
 
@@ -147,7 +146,7 @@ static void freeze(struct catalog_fixture *fixture, const char *pipeline)
     assert_int_equal(fixture_apply(fixture, &command), OK);
 }
 
-static void test_stage_rename__a_freeze_never_ends_silently(void **state)
+static void test_stage_rename__a_freeze_never_ends_silently(void **)
 {
     static const struct {
         const char *pipeline; /* The pipeline for which prod is frozen. */
@@ -162,7 +161,6 @@ static void test_stage_rename__a_freeze_never_ends_silently(void **state)
         {"", STAGES(STAGE("prod", "prod/shop/*") STAGE("eu", "us/shop/*")), OK, "prod"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct catalog_fixture fixture;
 
@@ -176,12 +174,11 @@ static void test_stage_rename__a_freeze_never_ends_silently(void **state)
     }
 }
 
-static void test_stage_rename__an_open_promotion_keeps_its_repositories(void **state)
+static void test_stage_rename__an_open_promotion_keeps_its_repositories(void **)
 {
     struct catalog_fixture fixture;
     struct digest digest;
 
-    (void)state;
     begin(&fixture, SHOP_LEVEL_OWN);
     request(&fixture, "D", "prod");
     assert_int_equal(shop_pipeline(&fixture, "shop", SWAPPED), OK);

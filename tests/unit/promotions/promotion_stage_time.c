@@ -64,9 +64,8 @@ static void end_after_an_hour(struct catalog_fixture *fixture, const char *repos
     fixture_end(fixture);
 }
 
-static void test_rename__brings_no_time_along(void **state)
+static void test_rename__brings_no_time_along(void **)
 {
-    (void)state;
     for (size_t i = 0; i < WAITING_N; i++) {
         struct catalog_fixture fixture;
 
@@ -82,9 +81,8 @@ static void test_rename__brings_no_time_along(void **state)
     }
 }
 
-static void test_pipeline__over_old_repositories_begins_their_time(void **state)
+static void test_pipeline__over_old_repositories_begins_their_time(void **)
 {
-    (void)state;
     for (size_t i = 0; i < WAITING_N; i++) {
         struct catalog_fixture fixture;
 
@@ -94,9 +92,8 @@ static void test_pipeline__over_old_repositories_begins_their_time(void **state)
     }
 }
 
-static void test_undelete__begins_the_time_again(void **state)
+static void test_undelete__begins_the_time_again(void **)
 {
-    (void)state;
     for (size_t i = 0; i < WAITING_N; i++) {
         struct catalog_fixture fixture;
         struct digest image = begin(&fixture, SHOP_LEVEL_OWN, waiting[i], "dev/web");
@@ -110,9 +107,8 @@ static void test_undelete__begins_the_time_again(void **state)
     }
 }
 
-static void test_same_stage__keeps_the_time(void **state)
+static void test_same_stage__keeps_the_time(void **)
 {
-    (void)state;
     for (size_t i = 0; i < WAITING_N; i++) {
         struct catalog_fixture fixture;
 
@@ -124,22 +120,20 @@ static void test_same_stage__keeps_the_time(void **state)
     }
 }
 
-static void test_rename__makes_no_image_fresh(void **state)
+static void test_rename__makes_no_image_fresh(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     (void)begin(&fixture, SHOP_LEVEL_OWN, "\"type\":\"age\",\"maxAge\":\"1h\"", "scratch/web");
     rename_to(&fixture, "scratch/web", "dev/web");
     assert_false(passes(&fixture, "dev/web"));
     fixture_end(&fixture);
 }
 
-static void test_earlier_level__decides_as_its_release_did(void **state)
+static void test_earlier_level__decides_as_its_release_did(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     (void)begin(&fixture, LEVEL_6, waiting[0], "scratch/web");
     rename_to(&fixture, "scratch/web", "dev/web");
     assert_true(passes(&fixture, "dev/web"));

@@ -10,7 +10,7 @@
 
 #define SECRET "its own reason"
 
-static void test_checks__tell_only_of_the_images_that_they_name(void **state)
+static void test_checks__tell_only_of_the_images_that_they_name(void **)
 {
     static const struct {
         const char *before, *request;
@@ -28,7 +28,6 @@ static void test_checks__tell_only_of_the_images_that_they_name(void **state)
         {"1.0&api:1.0, 2.0&api:2.0, <*1", "?api:2.0&2.0", "rolled back", NULL, true},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct story *story = story_tell(NULL, "");
         const struct gate_outcome *found = NULL;

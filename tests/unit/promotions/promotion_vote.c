@@ -344,11 +344,10 @@ static void test_vote__only_so_many_wait(void **state)
     (void)waiting(fixture, import(fixture, "a", PROD));
 }
 
-static void test_vote__not_below_its_level(void **state)
+static void test_vote__not_below_its_level(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     shop_open_at(&fixture, LEVEL_6);
     put_pipeline(&fixture, "shop", TWO);
     fixture_image(&fixture, OLD, "one", "1.0");
@@ -376,7 +375,7 @@ static enum error put_exception(struct catalog_fixture *fixture, const char *nam
     return fixture_apply(fixture, &command);
 }
 
-static void test_vote__a_new_reason_for_an_exception(void **state)
+static void test_vote__a_new_reason_for_an_exception(void **)
 {
     static const struct {
         unsigned level;
@@ -390,7 +389,6 @@ static void test_vote__a_new_reason_for_an_exception(void **state)
         {LEVEL_8, "prod/**", "new", false},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct catalog_fixture fixture;
         struct exception_record stored;
@@ -434,7 +432,7 @@ static void take_step(struct catalog_fixture *fixture, const char *step, struct 
     }
 }
 
-static void test_vote__tells_whether_a_change_replaced_another(void **state)
+static void test_vote__tells_whether_a_change_replaced_another(void **)
 {
     static const struct {
         const char *steps[6];
@@ -459,7 +457,6 @@ static void test_vote__tells_whether_a_change_replaced_another(void **state)
         {{"x1", "-", "y1", "+", "d1"}, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct catalog_fixture fixture;
         struct waiting_change pending;

@@ -384,7 +384,7 @@ static void check_stories(unsigned level, const struct story *stories, size_t n)
 
 /* --- tests ------------------------------------------------------------------------------------ */
 
-static void test_waiting__a_later_tag_joins_or_follows_up(void **state)
+static void test_waiting__a_later_tag_joins_or_follows_up(void **)
 {
     static const struct story stories[] = {
         {AUTO, "test web:1.2.4, test web:1.2.4/1.2, test web:1.2.4/latest", "web:1.2+1.2.4+latest"},
@@ -409,13 +409,12 @@ static void test_waiting__a_later_tag_joins_or_follows_up(void **state)
         {MANUAL, "test web:1.2.4, remote web:1.2.4, remote web:1.2.4/latest", "web:1.2.4+latest"},
     };
 
-    (void)state;
     check_stories(SHOP_LEVEL_OWN, stories, sizeof stories / sizeof stories[0]);
 }
 
 #define SIXTEEN_TAGS "1.0.0+a+b+c+d+e+f+g+h+i+j+k+l+m+n+o"
 
-static void test_waiting__a_request_joins_only_a_promotion_that_can_take_all_of_it(void **state)
+static void test_waiting__a_request_joins_only_a_promotion_that_can_take_all_of_it(void **)
 {
     static const struct story stories[] = {
         {AUTO, "test web:1.0.0+latest, go 0, test web:1.0.1, test web:1.0.1/a+latest, run",
@@ -438,7 +437,6 @@ static void test_waiting__a_request_joins_only_a_promotion_that_can_take_all_of_
          "committed, api:1.0.0+a web:2.0.0+b"},
     };
 
-    (void)state;
     check_stories(SHOP_LEVEL_OWN, stories, sizeof stories / sizeof stories[0]);
 }
 
@@ -455,12 +453,11 @@ static void push_index(struct world *world, const char *tag)
     take(world);
 }
 
-static void test_waiting__an_index_rests_and_brings_all_its_tags(void **state)
+static void test_waiting__an_index_rests_and_brings_all_its_tags(void **)
 {
     struct promotion promotion;
     struct world world;
 
-    (void)state;
     world_open(&world, SHOP_LEVEL_OWN, "," AUTO, MANUAL);
     push_index(&world, "1.2.4");
     push_index(&world, "1.2");
@@ -477,7 +474,7 @@ static void test_waiting__an_index_rests_and_brings_all_its_tags(void **state)
     world_close(&world);
 }
 
-static void test_waiting__a_commit_removes_only_what_it_replaces(void **state)
+static void test_waiting__a_commit_removes_only_what_it_replaces(void **)
 {
     static const struct story stories[] = {
         {AUTO, "test api:1.0.0 web:1.0.0, test web:1.0.1, go 1", "api:1.0.0, committed"},
@@ -509,15 +506,13 @@ static void test_waiting__a_commit_removes_only_what_it_replaces(void **state)
          "SUPERSEDED, SUPERSEDED, committed"},
     };
 
-    (void)state;
     check_stories(SHOP_LEVEL_OWN, stories, sizeof stories / sizeof stories[0]);
 }
 
-static void test_waiting__the_audit_trail_has_each_tag_that_is_left_out(void **state)
+static void test_waiting__the_audit_trail_has_each_tag_that_is_left_out(void **)
 {
     struct world world;
 
-    (void)state;
     world_open(&world, SHOP_LEVEL_OWN, "", AUTO);
     tell(&world, "test api:1.0.0 db:1.0.0 web:1.0.0+a, again db:1.0.0, go 1");
     assert_int_equal(count_left_out(&world, "SUPERSEDED"), 0);
@@ -528,7 +523,7 @@ static void test_waiting__the_audit_trail_has_each_tag_that_is_left_out(void **s
 
 #define THREE "ask web:1.1.0+stable, ask web:1.1.2+stable, ask web:1.1.1+stable, "
 
-static void test_waiting__ready_ones_commit_in_order(void **state)
+static void test_waiting__ready_ones_commit_in_order(void **)
 {
     static const struct story stories[] = {
         {MANUAL, THREE "ok 0, ok 1, ok 2, run", "TAG_MOVED, committed, TAG_MOVED"},
@@ -558,7 +553,6 @@ static void test_waiting__ready_ones_commit_in_order(void **state)
          "committed, committed, committed, web:1.0.2+stable"},
     };
 
-    (void)state;
     check_stories(SHOP_LEVEL_OWN, stories, sizeof stories / sizeof stories[0]);
 }
 
@@ -567,7 +561,7 @@ static void test_waiting__ready_ones_commit_in_order(void **state)
 #define LATER_WINS "TAG_MOVED, committed"
 #define TIMED      "\"gates\":[{\"id\":\"s\",\"type\":\"soak\",\"min\":\"36h\"}]"
 
-static void test_waiting__every_image_of_a_set_counts_for_the_order(void **state)
+static void test_waiting__every_image_of_a_set_counts_for_the_order(void **)
 {
     static const struct story stories[] = {
         {MANUAL, "ask web:1.0.0+stable, ask api:1.0.1 web:1.0.1+stable" BOTH_READY, LATER_WINS},
@@ -587,11 +581,10 @@ static void test_waiting__every_image_of_a_set_counts_for_the_order(void **state
          LATER_WINS},
     };
 
-    (void)state;
     check_stories(SHOP_LEVEL_OWN, stories, sizeof stories / sizeof stories[0]);
 }
 
-static void test_waiting__only_a_promotion_that_can_commit_holds_up_another(void **state)
+static void test_waiting__only_a_promotion_that_can_commit_holds_up_another(void **)
 {
     static const struct story stories[] = {
         {MANUAL, "ask web:1.0.0+stable, ask api:1.0.1 web:1.0.1+stable, close api, ok 1, go 0",
@@ -605,18 +598,16 @@ static void test_waiting__only_a_promotion_that_can_commit_holds_up_another(void
          "committed, web:1.0.1+stable"},
     };
 
-    (void)state;
     check_stories(SHOP_LEVEL_OWN, stories, sizeof stories / sizeof stories[0]);
 }
 
 /* More are ready than a chain of waiting promotions may have members. */
-static void test_waiting__of_many_that_are_ready_only_the_best_commits(void **state)
+static void test_waiting__of_many_that_are_ready_only_the_best_commits(void **)
 {
     const size_t n = 12;
     struct world world;
     char text[32];
 
-    (void)state;
     world_open(&world, SHOP_LEVEL_OWN, "", MANUAL);
     for (size_t i = 0; i < n; i++) {
         snprintf(text, sizeof text, "ask web:1.0.%zu+stable", i);
@@ -634,7 +625,7 @@ static void test_waiting__of_many_that_are_ready_only_the_best_commits(void **st
 #define FAIL "\"supersede\":\"fail\",\"override\":{\"users\":[\"alice\",\"bob\"],\"min\":2}," MANUAL
 #define TWO_IDS "forward, ship web:9fc0a1b+stable, ship web:0a1b2c3+stable, "
 
-static void test_waiting__a_request_ends_others_by_any_of_its_images(void **state)
+static void test_waiting__a_request_ends_others_by_any_of_its_images(void **)
 {
     static const struct story stories[] = {
         {PENDING, "ask web:1.0.0+stable, ask api:1.0.0 web:1.0.1+stable",
@@ -650,11 +641,10 @@ static void test_waiting__a_request_ends_others_by_any_of_its_images(void **stat
          "api:latest web:latest+own, api:latest web:latest"},
     };
 
-    (void)state;
     check_stories(SHOP_LEVEL_OWN, stories, sizeof stories / sizeof stories[0]);
 }
 
-static void test_waiting__forward_only_keeps_what_comes_next(void **state)
+static void test_waiting__forward_only_keeps_what_comes_next(void **)
 {
     static const struct story stories[] = {
         /* The new plan needs an approval of its own. */
@@ -692,11 +682,10 @@ static void test_waiting__forward_only_keeps_what_comes_next(void **state)
          "committed, committed, web:9fc0a1b+stable, web:1b2c3d4+stable"},
     };
 
-    (void)state;
     check_stories(SHOP_LEVEL_OWN, stories, sizeof stories / sizeof stories[0]);
 }
 
-static void test_waiting__auto_leaves_out_what_is_withdrawn(void **state)
+static void test_waiting__auto_leaves_out_what_is_withdrawn(void **)
 {
     static const struct story stories[] = {
         {AUTO, "test web:2.0.0, go 0, test web:1.1.0, go 1, drop prod web:1.1.0, test web:1.1.0/a",
@@ -710,7 +699,6 @@ static void test_waiting__auto_leaves_out_what_is_withdrawn(void **state)
          "api:1.0.0", 1},
     };
 
-    (void)state;
     check_stories(SHOP_LEVEL_OWN, stories, sizeof stories / sizeof stories[0]);
     check_stories(LEVEL_10, stories, COUNT(stories) - 1); /* The last one lost its set. */
 }
@@ -718,7 +706,7 @@ static void test_waiting__auto_leaves_out_what_is_withdrawn(void **state)
 #define BACKPORTS  "ship api:2.0.0 web:2.0.0, ship api:1.1.0 web:1.1.0, "
 #define THEIR_TAGS BACKPORTS "ask api:1.1.0+a web:1.1.0+a, "
 
-static void test_waiting__one_withdrawn_image_stops_its_set(void **state)
+static void test_waiting__one_withdrawn_image_stops_its_set(void **)
 {
     static const struct story stories[] = {
         {MANUAL, THEIR_TAGS "ok 2, try 2", "committed, committed, committed"},
@@ -732,11 +720,10 @@ static void test_waiting__one_withdrawn_image_stops_its_set(void **state)
          "committed, committed, api:1.1.0+a web:1.1.0+a"},
     };
 
-    (void)state;
     check_stories(SHOP_LEVEL_OWN, stories, sizeof stories / sizeof stories[0]);
 }
 
-static void test_waiting__only_overtaken_promotions_end(void **state)
+static void test_waiting__only_overtaken_promotions_end(void **)
 {
     static const struct story stories[] = {
         {MANUAL, "ask web:1.0.1, ship web:1.0.2, days 6, run", "web:1.0.1, committed"},
@@ -774,11 +761,10 @@ static void test_waiting__only_overtaken_promotions_end(void **state)
          "committed, committed, web:1.1.0"},
     };
 
-    (void)state;
     check_stories(SHOP_LEVEL_OWN, stories, sizeof stories / sizeof stories[0]);
 }
 
-static void test_waiting__level_8_keeps_its_results(void **state)
+static void test_waiting__level_8_keeps_its_results(void **)
 {
     static const struct story stories[] = {
         {AUTO, "test web:1.2.4, test web:1.2.4/latest", "web:1.2.4, web:latest"},
@@ -790,7 +776,6 @@ static void test_waiting__level_8_keeps_its_results(void **state)
         {MANUAL, "ask web:1.0.1, ship web:1.0.2, days 400, run", "web:1.0.1, committed"},
     };
 
-    (void)state;
     check_stories(LEVEL_8, stories, sizeof stories / sizeof stories[0]);
 }
 
@@ -897,9 +882,8 @@ static void play(uint64_t seed)
     world_close(&world);
 }
 
-static void test_waiting__no_automatic_item_is_dropped_without_a_successor(void **state)
+static void test_waiting__no_automatic_item_is_dropped_without_a_successor(void **)
 {
-    (void)state;
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         play(seed);
     }

@@ -25,9 +25,8 @@
 #define AMD "linux/amd64"
 #define ARM "linux/arm64"
 
-static void count_manifest(void *data, const struct image_manifest *manifest)
+static void count_manifest(void *data, const struct image_manifest *)
 {
-    (void)manifest;
     ++*(unsigned *)data;
 }
 
@@ -47,7 +46,7 @@ static void push_wide(struct catalog_fixture *fixture, const char *name, size_t 
     PUSH(name, .tag = name, .entries = {{"image", AMD, n - 1, .varies = true}});
 }
 
-static void test_image_walk__skips_only_what_gates_have_judged(void **state)
+static void test_image_walk__skips_only_what_gates_have_judged(void **)
 {
     static const struct {
         struct query_manifest root;
@@ -62,7 +61,6 @@ static void test_image_walk__skips_only_what_gates_have_judged(void **state)
         {{"a repeat before another image", .entries = {{"a", AMD, 1}, {"b", AMD}}}, 4, 3},
     };
 
-    (void)state;
     for (unsigned level = LEVEL_10; level <= LEVEL_11; level++) {
         struct catalog_fixture shop, *fixture = &shop;
 
@@ -204,9 +202,8 @@ static void plan_two_wide_images(struct catalog_fixture *fixture)
 }
 
 /* Below LEVEL_11, apply accepts what an older node has accepted, but requests are refused. */
-static void test_plan__images_share_the_manifests_that_gates_check(void **state)
+static void test_plan__images_share_the_manifests_that_gates_check(void **)
 {
-    (void)state;
     for (unsigned level = LEVEL_10; level <= LEVEL_11; level++) {
         struct catalog_fixture fixture;
 

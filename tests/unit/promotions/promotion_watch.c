@@ -410,9 +410,8 @@ static void test_watch__leaves_the_only_request_to_its_requester_for_a_moment(vo
     promotion_watch_close(watch);
 }
 
-static void count_change(void *data, const struct change *change)
+static void count_change(void *data, const struct change *)
 {
-    (void)change;
     (*(size_t *)data)++;
 }
 

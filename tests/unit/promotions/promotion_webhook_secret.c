@@ -10,12 +10,11 @@
 /* Whether a secret is a gate's, which no webhook for events may send as it is. */
 
 /* Store SHOP with a member that this version does not know. */
-static void apply_unreadable(const struct command_context *context, struct unpacker *body,
+static void apply_unreadable(const struct command_context *context, struct unpacker *,
                              struct outcome *outcome)
 {
     struct pipeline *pipeline;
 
-    (void)body;
     assert_int_equal(pipeline_parse(text_of(SHOP), BYTES_NONE, &pipeline, &outcome->why), OK);
     json_object_set_new(pipeline->document, "future", json_true());
     (void)policy_save(context, pipeline);

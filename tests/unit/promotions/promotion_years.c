@@ -781,13 +781,12 @@ static void check_coverage(const struct world *world)
 }
 
 /* CAISSON_SEED selects another course of events. */
-static void test_years__nothing_in_use_goes_and_nothing_piles_up(void **state)
+static void test_years__nothing_in_use_goes_and_nothing_piles_up(void **)
 {
     const char *seed = getenv("CAISSON_SEED");
     struct world *world = memory_zero(sizeof *world);
     uint64_t counts[TABLE_N];
 
-    (void)state;
     world->random = world->seed = seed != NULL ? (unsigned)strtoul(seed, NULL, 10) : 1;
     world->elapsed_ms = 1;
     world->nodes[0] = 1;

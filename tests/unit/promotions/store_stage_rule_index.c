@@ -52,11 +52,10 @@ static size_t count_rows(struct catalog_txn *txn, const char *repository)
     return n;
 }
 
-static void test_index__reads_only_the_pipeline_of_a_repository(void **state)
+static void test_index__reads_only_the_pipeline_of_a_repository(void **)
 {
     struct catalog_txn txn;
 
-    (void)state;
     fixture_init(&fixture);
     commit_rule("a", "prod/a/*");
     commit_rule("ab", "prod/ab");
@@ -74,11 +73,10 @@ static void test_index__reads_only_the_pipeline_of_a_repository(void **state)
     fixture_end(&fixture);
 }
 
-static void test_index__follows_each_view(void **state)
+static void test_index__follows_each_view(void **)
 {
     struct catalog_txn old, txn;
 
-    (void)state;
     fixture_init(&fixture);
     commit_rule("a", "prod/a/*");
     catalog_read(fixture.catalog, &old);

@@ -28,9 +28,8 @@ static void assert_part(const char *header, uint64_t first, uint64_t length)
     }
 }
 
-static void test_range__one_part(void **state)
+static void test_range__one_part(void **)
 {
-    (void)state;
     assert_part("bytes=0-0", 0, 1);
     assert_part("bytes=0-999", 0, SIZE);
     assert_part("Bytes=500-", 500, 500); /* RFC 9110, 14.1. */
@@ -43,13 +42,12 @@ static void test_range__one_part(void **state)
     assert_part("bytes=400-18446744073709551615", 400, 600);
 }
 
-static void test_range__what_cannot_be_had(void **state)
+static void test_range__what_cannot_be_had(void **)
 {
     static const char *const headers[] = {"bytes=1000-", "bytes=5000-10000", "bytes=500-0",
                                           "bytes=-0"};
     struct blob_range range;
 
-    (void)state;
     for (size_t i = 0; i < sizeof headers / sizeof headers[0]; i++) {
         assert_int_equal(blob_range_read(bytes_of_string(headers[i]), SIZE, &range), ERROR_RANGE);
     }
@@ -60,7 +58,7 @@ static void test_range__what_cannot_be_had(void **state)
     assert_false(range.is_partial);
 }
 
-static void test_range__what_is_no_range_gives_all(void **state)
+static void test_range__what_is_no_range_gives_all(void **)
 {
     static const char *const headers[] = {
         "",
@@ -78,7 +76,6 @@ static void test_range__what_is_no_range_gives_all(void **state)
         "bytes=99999999999999999999-",
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof headers / sizeof headers[0]; i++) {
         struct blob_range range = read_ok(headers[i], SIZE);
 
@@ -108,12 +105,11 @@ static void assert_ranges(const char *header, const char *wanted)
     buffer_release(&text);
 }
 
-static void test_ranges__several(void **state)
+static void test_ranges__several(void **)
 {
     struct blob_range ranges[4];
     size_t n;
 
-    (void)state;
     assert_ranges("bytes=0-0,2-2", "0+1 2+1");
     assert_ranges("Bytes=900- ,\t-5,, 0-99,", "900+100 995+5 0+100");
     assert_ranges("bytes=5-9,1000-,9-5", "5+5"); /* What cannot be had is left out. */
@@ -134,7 +130,7 @@ static void test_ranges__several(void **state)
     assert_int_equal(n, 0);
 }
 
-static void test_etag__if_none_match_names_it_in_any_form(void **state)
+static void test_etag__if_none_match_names_it_in_any_form(void **)
 {
     static const char *const named[] = {("\"" DIGEST "\""),        DIGEST,
                                         ("W/\"" DIGEST "\""),      "*",
@@ -142,7 +138,6 @@ static void test_etag__if_none_match_names_it_in_any_form(void **state)
     static const char *const others[] = {"",           "\"x\"", ("\"" DIGEST "x\""),
                                          ("x" DIGEST), ",",     "\"\""};
 
-    (void)state;
     for (size_t i = 0; i < sizeof named / sizeof named[0]; i++) {
         assert_true(etag_list_names(bytes_of_string(named[i]), DIGEST));
     }
@@ -152,7 +147,7 @@ static void test_etag__if_none_match_names_it_in_any_form(void **state)
 }
 
 /* RFC 9110, 13.1.5: parts of two contents must never be put together. */
-static void test_etag__if_range_is_one_strong_tag(void **state)
+static void test_etag__if_range_is_one_strong_tag(void **)
 {
     static const char *const others[] = {
         "",
@@ -170,7 +165,6 @@ static void test_etag__if_range_is_one_strong_tag(void **state)
         "Tue, 24 Nov 2026 00:00:00 GMT",
     };
 
-    (void)state;
     assert_true(etag_is_exactly(BYTES_LITERAL("\"" DIGEST "\""), DIGEST));
     assert_true(etag_is_exactly(BYTES_LITERAL(" \"" DIGEST "\"\t"), DIGEST));
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {

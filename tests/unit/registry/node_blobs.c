@@ -12,13 +12,12 @@
 
 /* --- pushes ---------------------------------------------------------------------------------- */
 
-static void test_push__post_and_put(void **state)
+static void test_push__post_and_put(void **)
 {
     struct bytes content = BYTES_LITERAL("a small blob");
     char target[512];
     struct answer answer;
 
-    (void)state;
     push_blob(0, "a/b", content);
     assert_true(count_copies(content) >= 2); /* At the 201 already. */
     for (unsigned i = 0; i < NODES; i++) {
@@ -36,7 +35,7 @@ static void test_push__post_and_put(void **state)
     assert_int_equal(count_copies(content), 3);
 }
 
-static void test_push__big_in_pieces_through_other_nodes(void **state)
+static void test_push__big_in_pieces_through_other_nodes(void **)
 {
     uint8_t *data = random_content(BIG_SIZE);
     struct bytes content = bytes_of(data, BIG_SIZE);
@@ -44,7 +43,6 @@ static void test_push__big_in_pieces_through_other_nodes(void **state)
     char location[512], digest[DIGEST_TEXT_MAX];
     struct answer answer;
 
-    (void)state;
     digest_text(content, digest);
     open_session(0, "big", location);
     ask(1, "PATCH", location, "Transfer-Encoding: chunked", bytes_slice(content, 0, half), &answer);
@@ -71,13 +69,12 @@ static void test_push__big_in_pieces_through_other_nodes(void **state)
     free(data);
 }
 
-static void test_push__chunks_out_of_order_leave_the_session(void **state)
+static void test_push__chunks_out_of_order_leave_the_session(void **)
 {
     struct bytes content = BYTES_LITERAL("0123456789");
     char location[512], digest[DIGEST_TEXT_MAX], target[800];
     struct answer answer;
 
-    (void)state;
     digest_text(content, digest);
     open_session(0, "chunks", location);
     assert_int_equal(
@@ -97,11 +94,10 @@ static void test_push__chunks_out_of_order_leave_the_session(void **state)
     expect_content(1, "chunks", content);
 }
 
-static void test_push__wrong_digest_and_cancel(void **state)
+static void test_push__wrong_digest_and_cancel(void **)
 {
     char location[512], digest[DIGEST_TEXT_MAX];
 
-    (void)state;
     digest_text(BYTES_LITERAL("right"), digest);
     open_session(0, "wrong", location);
     assert_int_equal(put(0, location, "sha256:abc", BYTES_LITERAL("wrong")), 400);
@@ -116,12 +112,11 @@ static void test_push__wrong_digest_and_cancel(void **state)
         ask_status(0, "GET", "/v2/wrong/blobs/uploads/0000000000001000-zz", NULL, BYTES_NONE), 404);
 }
 
-static void test_push__monolithic_empty_and_sha512(void **state)
+static void test_push__monolithic_empty_and_sha512(void **)
 {
     char target[512], digest[DIGEST_TEXT_MAX];
     struct digest long_digest;
 
-    (void)state;
     digest_text(BYTES_LITERAL(""), digest);
     snprintf(target, sizeof target, "/v2/mono/blobs/uploads/?digest=%s", digest);
     assert_int_equal(ask_status(0, "POST", target, NULL, BYTES_LITERAL("")), 201);
@@ -162,7 +157,7 @@ static size_t cut_body_read(char *out, size_t size, size_t n, void *data)
     return CURL_READFUNC_ABORT;
 }
 
-static void test_push__body_cut_short_is_taken_back(void **state)
+static void test_push__body_cut_short_is_taken_back(void **)
 {
     struct bytes content = BYTES_LITERAL("0123456789");
     char location[512], digest[DIGEST_TEXT_MAX];
@@ -172,7 +167,6 @@ static void test_push__body_cut_short_is_taken_back(void **state)
     char url[1024];
     struct curl_slist *headers = curl_slist_append(NULL, "Expect:");
 
-    (void)state;
     open_session(0, "cut", location);
     assert_int_equal(ask_status(0, "PATCH", location, NULL, bytes_slice(content, 0, 4)), 202);
     easy = curl_easy_init();
@@ -215,13 +209,12 @@ static size_t count_staged(void)
 
 /* One that nobody goes on with is gone, at the nodes that got its bytes, too; one that somebody
  * adds to stays. */
-static void test_push__idle_uploads_are_swept(void **state)
+static void test_push__idle_uploads_are_swept(void **)
 {
     uint8_t *data = random_content(2 * UPLOAD_KEPT_MAX); /* Not only in memory. */
     struct bytes content = BYTES_LITERAL("x");
     char left[512], used[512];
 
-    (void)state;
     for (unsigned i = 0; i < NODES; i++) {
         struct test_node *node = &cluster.nodes[i];
         char internal[64];
@@ -251,12 +244,11 @@ static void test_push__idle_uploads_are_swept(void **state)
     assert_int_equal(count_staged(), 0);
 }
 
-static void test_push__mount(void **state)
+static void test_push__mount(void **)
 {
     struct bytes content = BYTES_LITERAL("to be mounted");
     char target[512], digest[DIGEST_TEXT_MAX];
 
-    (void)state;
     push_blob(0, "source", content);
     digest_text(content, digest);
     snprintf(target, sizeof target, "/v2/target/blobs/uploads/?mount=%s&from=source", digest);
@@ -291,13 +283,12 @@ static void expect_range(unsigned node, const char *target, const char *header, 
     buffer_release(&answer.body);
 }
 
-static void test_pull__ranges_local_and_from_a_peer(void **state)
+static void test_pull__ranges_local_and_from_a_peer(void **)
 {
     uint8_t *data = random_content(2 * BLOB_TEST_SIZE);
     struct bytes content = bytes_of(data, 2 * BLOB_TEST_SIZE);
     char target[512];
 
-    (void)state;
     push_blob(0, "ranges", content);
     wait_for_holders(content, 3);
     blob_target("ranges", content, target);
@@ -318,12 +309,11 @@ static void test_pull__ranges_local_and_from_a_peer(void **state)
     free(data);
 }
 
-static void test_pull__conditions(void **state)
+static void test_pull__conditions(void **)
 {
     struct bytes content = BYTES_LITERAL("conditional");
     char target[512], header[200], digest[DIGEST_TEXT_MAX];
 
-    (void)state;
     push_blob(0, "conditions", content);
     blob_target("conditions", content, target);
     digest_text(content, digest);
@@ -334,14 +324,13 @@ static void test_pull__conditions(void **state)
 }
 
 /* Both other copies are wrong: the client gets an error or a cut, never a whole wrong body. */
-static void test_pull__wrong_bytes_of_a_peer_are_never_complete(void **state)
+static void test_pull__wrong_bytes_of_a_peer_are_never_complete(void **)
 {
     uint8_t *data = random_content(2 * BLOB_TEST_SIZE);
     struct bytes content = bytes_of(data, 2 * BLOB_TEST_SIZE);
     struct answer answer;
     char target[512];
 
-    (void)state;
     push_blob(0, "peers", content);
     wait_for_holders(content, 3);
     damage_copy(1, content);
@@ -356,13 +345,12 @@ static void test_pull__wrong_bytes_of_a_peer_are_never_complete(void **state)
 }
 
 /* A wrong copy is never served: the right bytes come from a peer, and the copy is replaced. */
-static void test_pull__damaged_copy_is_healed(void **state)
+static void test_pull__damaged_copy_is_healed(void **)
 {
     struct bytes content = BYTES_LITERAL("to be damaged");
     struct test_node *node = &cluster.nodes[1];
     struct digest digest;
 
-    (void)state;
     push_blob(0, "damage", content);
     wait_for_holders(content, 3);
     digest_of(DIGEST_SHA256, content, &digest);

@@ -68,11 +68,10 @@ static void check_archive(struct fuzz *fuzz)
     buffer_release(&found);
 }
 
-static void test_chart_readme__random_archives(void **state)
+static void test_chart_readme__random_archives(void **)
 {
     struct fuzz fuzz = {.seed = 1};
 
-    (void)state;
     for (unsigned i = 0; i < 300; i++) {
         check_archive(&fuzz);
     }

@@ -11,9 +11,8 @@
 #include <jansson.h>
 #include <string.h>
 
-static void test_page__finds_text_in_large_and_small_letters(void **state)
+static void test_page__finds_text_in_large_and_small_letters(void **)
 {
-    (void)state;
     assert_true(text_contains(BYTES_LITERAL("dev/Shop/web"), BYTES_LITERAL("shop")));
     assert_true(text_contains(BYTES_LITERAL("web"), BYTES_LITERAL("WEB")));
     assert_true(text_contains(BYTES_LITERAL("web"), BYTES_NONE));
@@ -21,13 +20,12 @@ static void test_page__finds_text_in_large_and_small_letters(void **state)
     assert_false(text_contains(BYTES_NONE, BYTES_LITERAL("w")));
 }
 
-static void test_page__goes_on_from_the_place_that_it_gave(void **state)
+static void test_page__goes_on_from_the_place_that_it_gave(void **)
 {
     static const char *const wrong[] = {"x", "7", "7:", ":web", "x:web", "-1:web"};
     struct newest_place place = {1766567890123, BYTES_LITERAL("dev/web")}, again;
     json_t *text = place_json(&place);
 
-    (void)state;
     assert_string_equal(json_string_value(text), "1766567890123:dev/web");
     assert_true(place_read(bytes_of_string(json_string_value(text)), &again));
     assert_true(again.since_ms == place.since_ms && bytes_equal(again.name, place.name));
@@ -66,7 +64,7 @@ static const char *text_at(const json_t *list, size_t i, const char *key)
     return json_string_value(json_object_get(json_array_get(list, i), key));
 }
 
-static void test_image__names_the_line_that_made_each_layer(void **state)
+static void test_image__names_the_line_that_made_each_layer(void **)
 {
     struct image_view view =
         view_of("one", CONFIG("{\"Labels\":{\"org.opencontainers.image.revision\":\"abc\"},"
@@ -77,7 +75,6 @@ static void test_image__names_the_line_that_made_each_layer(void **state)
     const json_t *config = json_object_get(view.document, "config");
     const json_t *variables = json_object_get(config, "environment");
 
-    (void)state;
     assert_string_equal(text_at(layers, 0, "command"), "FROM");
     assert_string_equal(text_at(layers, 1, "command"), "RUN");
     assert_string_equal(json_string_value(json_object_get(view.document, "commit")), "abc");
@@ -89,7 +86,7 @@ static void test_image__names_the_line_that_made_each_layer(void **state)
     image_view_release(&view);
 }
 
-static void test_image__takes_nothing_from_what_is_no_config(void **state)
+static void test_image__takes_nothing_from_what_is_no_config(void **)
 {
     static const char *const wrong[] = {
         "",
@@ -99,7 +96,6 @@ static void test_image__takes_nothing_from_what_is_no_config(void **state)
         CONFIG("[1]", "7, null, {\"created_by\":[]}"),
         CONFIG("{\"Env\":{\"A\":1},\"Labels\":[\"x\"],\"Volumes\":\"x\",\"Cmd\":{}}", "")};
 
-    (void)state;
     for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
         struct image_view view = view_of("one", wrong[i]);
         const json_t *config = json_object_get(view.document, "config");
@@ -111,7 +107,7 @@ static void test_image__takes_nothing_from_what_is_no_config(void **state)
     }
 }
 
-static void test_image__tells_what_differs(void **state)
+static void test_image__tells_what_differs(void **)
 {
     struct image_view before = view_of("one", CONFIG("{\"User\":\"root\",\"Env\":[\"A=1\"]}", ""));
     struct image_view after = view_of("three", CONFIG("{\"User\":\"app\",\"Env\":[\"A=1\"]}", ""));
@@ -119,7 +115,6 @@ static void test_image__tells_what_differs(void **state)
     const json_t *layers = json_object_get(differences, "layers");
     const json_t *settings = json_object_get(differences, "settings");
 
-    (void)state;
     assert_non_null(differences);
     assert_int_equal(json_integer_value(json_object_get(layers, "same")), 1);
     assert_string_equal(text_at(json_object_get(layers, "added"), 0, "digest"), "three");
@@ -139,14 +134,13 @@ static void test_image__tells_what_differs(void **state)
     image_view_release(&after);
 }
 
-static void test_list_position__keeps_colons_in_its_name_and_refuses_other_forms(void **state)
+static void test_list_position__keeps_colons_in_its_name_and_refuses_other_forms(void **)
 {
     static const char *const wrong[] = {
         "",         "7",     "7:a/b",  "7:a/b:", ":a/b:c",      "7::c",
         "-7:a/b:c", "7:A:c", "7:a/:c", "x:a:c",  "7:a/b:123456"};
     struct list_position position;
 
-    (void)state;
     assert_true(list_position_read(BYTES_LITERAL("7:a/b:c:d/e"), 5, &position));
     assert_int_equal(position.number, 7);
     assert_true(bytes_equal_string(position.repository, "a/b"));

@@ -21,7 +21,7 @@
 #define CONFIG             "\"config\":" DESC("application/vnd.oci.image.config.v1+json", D1)
 #define LAYERS             "\"layers\":[" DESC("a/layer", D1) "," DESC("a/layer", D2) "]"
 
-static void test_manifest__good_ones_are_taken(void **state)
+static void test_manifest__good_ones_are_taken(void **)
 {
     static const struct {
         const char *type, *body;
@@ -58,7 +58,6 @@ static void test_manifest__good_ones_are_taken(void **state)
     struct reason why;
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof good / sizeof good[0]; i++) {
         if (manifest_parse(bytes_of_string(good[i].body), bytes_of_string(good[i].type), &manifest,
                            &why) != OK) {
@@ -70,7 +69,7 @@ static void test_manifest__good_ones_are_taken(void **state)
     }
 }
 
-static void test_manifest__bad_ones_are_refused(void **state)
+static void test_manifest__bad_ones_are_refused(void **)
 {
     static const struct {
         const char *type, *body, *text;
@@ -129,7 +128,6 @@ static void test_manifest__bad_ones_are_refused(void **state)
     struct reason why;
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof bad / sizeof bad[0]; i++) {
         enum error rv = manifest_parse(bytes_of_string(bad[i].body), bytes_of_string(bad[i].type),
                                        &manifest, &why);
@@ -140,7 +138,7 @@ static void test_manifest__bad_ones_are_refused(void **state)
     }
 }
 
-static void test_manifest__what_the_catalog_learns(void **state)
+static void test_manifest__what_the_catalog_learns(void **)
 {
     static const char image[] = "{\"schemaVersion\":2,\"subject\":" DESC(
         OCI, D2) ",\"annotations\":{\"b\":\"2\",\"a\":"
@@ -153,7 +151,6 @@ static void test_manifest__what_the_catalog_learns(void **state)
     struct manifest manifest;
     struct digest digest;
 
-    (void)state;
     assert_int_equal(manifest_parse(BYTES_LITERAL(image), BYTES_LITERAL(OCI), &manifest, NULL), OK);
     assert_string_equal(manifest.artifact_type, "application/vnd.oci.image.config.v1+json");
     assert_string_equal(buffer_string(&manifest.annotations), "{\"a\":\"1\",\"b\":\"2\"}");
@@ -172,7 +169,7 @@ static void test_manifest__what_the_catalog_learns(void **state)
 }
 
 /* A foreign layer without urls can only come from here, so that it must have been pushed. */
-static void test_manifest__foreign_layers_need_urls(void **state)
+static void test_manifest__foreign_layers_need_urls(void **)
 {
     static const struct {
         const char *urls;
@@ -185,7 +182,6 @@ static void test_manifest__foreign_layers_need_urls(void **state)
     char text[1024];
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         snprintf(text, sizeof text,
                  "{\"schemaVersion\":2," CONFIG ",\"layers\":[{\"mediaType\":\"application/"
@@ -200,7 +196,7 @@ static void test_manifest__foreign_layers_need_urls(void **state)
 }
 
 /* A signature may have an image's config; its layers tell. */
-static void test_manifest__what_engines_run(void **state)
+static void test_manifest__what_engines_run(void **)
 {
     static const struct {
         const char *layer;
@@ -218,7 +214,6 @@ static void test_manifest__what_engines_run(void **state)
     char text[1024];
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         snprintf(text, sizeof text,
                  "{\"schemaVersion\":2," CONFIG ",\"layers\":[{\"mediaType\":\"%s\",\"size\":1,"
@@ -233,7 +228,7 @@ static void test_manifest__what_engines_run(void **state)
 }
 
 /* containerd does not ask what a config is called. */
-static void test_manifest__any_config_runs_with_image_layers(void **state)
+static void test_manifest__any_config_runs_with_image_layers(void **)
 {
     static const struct {
         const char *layer;
@@ -249,7 +244,6 @@ static void test_manifest__any_config_runs_with_image_layers(void **state)
     char text[1024];
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         snprintf(
             text, sizeof text,
@@ -264,7 +258,7 @@ static void test_manifest__any_config_runs_with_image_layers(void **state)
 }
 
 /* What an index says about the platforms of its children; what does not fit is as if unsaid. */
-static void test_manifest__platforms_of_an_index(void **state)
+static void test_manifest__platforms_of_an_index(void **)
 {
     static const struct {
         const char *platform, *expected;
@@ -280,7 +274,6 @@ static void test_manifest__platforms_of_an_index(void **state)
     char index[512];
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         snprintf(index, sizeof index,
                  "{\"schemaVersion\":2,\"manifests\":[{\"mediaType\":\"" OCI "\",\"digest\":\"" D1
@@ -293,13 +286,12 @@ static void test_manifest__platforms_of_an_index(void **state)
     }
 }
 
-static void test_manifest__large_annotations(void **state)
+static void test_manifest__large_annotations(void **)
 {
     struct buffer body;
     struct manifest manifest;
     size_t i, round;
 
-    (void)state;
     for (round = 0; round < 2; round++) {
         buffer_init(&body, 1u << 20);
         buffer_append_string(&body, "{\"schemaVersion\":2,\"annotations\":{\"a\":\"");
@@ -335,13 +327,12 @@ static enum error parse_with(struct last_manifest *last, const char *body, const
                                NULL);
 }
 
-static void test_manifest__the_last_one_is_reused_for_the_same_content_and_type(void **state)
+static void test_manifest__the_last_one_is_reused_for_the_same_content_and_type(void **)
 {
     const char *body = "{\"schemaVersion\":2,\"annotations\":{\"a\":\"b\"}," CONFIG "," LAYERS "}";
     struct last_manifest *last = last_manifest_open();
     struct manifest manifest;
 
-    (void)state;
     for (int i = 0; i < 4; i++) {
         const char *type = i < 2 ? OCI : V2;
 

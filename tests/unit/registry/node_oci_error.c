@@ -5,8 +5,7 @@
 #include "node/http/error_reason.h"
 #include "tests/lib/test.h"
 
-static void
-test_oci_error__every_error_has_a_status_and_the_codes_are_the_specification_s(void **state)
+static void test_oci_error__every_error_has_a_status_and_the_codes_are_the_specification_s(void **)
 {
     static const char *const codes[] = {
         "BLOB_UNKNOWN",          "BLOB_UPLOAD_INVALID", "BLOB_UPLOAD_UNKNOWN", "DIGEST_INVALID",
@@ -16,7 +15,6 @@ test_oci_error__every_error_has_a_status_and_the_codes_are_the_specification_s(v
     unsigned error;
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof codes / sizeof codes[0]; i++) {
         assert_non_null(oci_error_hint(codes[i]));
     }
@@ -42,12 +40,11 @@ test_oci_error__every_error_has_a_status_and_the_codes_are_the_specification_s(v
     assert_string_equal(oci_error_of(ERROR_GATE, false).code, "GATE_FAILED");
 }
 
-static void test_oci_error__body(void **state)
+static void test_oci_error__body(void **)
 {
     json_t *value = oci_error_body("DENIED", REASON_NONE, "no", json_pack("{s:i}", "a", 1));
     struct buffer out;
 
-    (void)state;
     buffer_init(&out, 1000);
     json_write(&out, value);
     assert_string_equal(buffer_string(&out), "{\"errors\":[{\"code\":\"DENIED\",\"detail\":{\"a\":"
@@ -59,11 +56,10 @@ static void test_oci_error__body(void **state)
     buffer_release(&out);
 }
 
-static void test_oci_error__a_sentence_counts_only_without_a_reason(void **state)
+static void test_oci_error__a_sentence_counts_only_without_a_reason(void **)
 {
     json_t *error = json_pack("{s:s, s:s}", "code", "DENIED", "message", "D is quarantined: bad");
 
-    (void)state;
     assert_int_equal(error_reason_of(403, error), REASON_QUARANTINED);
     assert_int_equal(error_reason_of(404, error), REASON_NONE);
     oci_error_add_reason(error, REASON_NONE);

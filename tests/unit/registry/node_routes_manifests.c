@@ -70,9 +70,8 @@ void control_propose(struct worker *worker, struct control_propose *request, con
 }
 
 void control_propose_authorized(struct worker *worker, struct control_propose *request,
-                                const struct buffer *auth, control_propose_cb cb)
+                                const struct buffer *, control_propose_cb cb)
 {
-    (void)auth;
     control_propose(worker, request, cb);
 }
 
@@ -106,15 +105,13 @@ void control_wait_applied(struct worker *worker, struct control_read *request, u
     control_read(worker, request, cb);
 }
 
-void control_note_current(struct control *control, uint64_t age_ms)
+void control_note_current(struct control *, uint64_t age_ms)
 {
-    (void)control;
     (void)age_ms;
 }
 
-void control_status(struct control *control, struct consensus_status *out)
+void control_status(struct control *, struct consensus_status *out)
 {
-    (void)control;
     *out = (struct consensus_status){};
 }
 
@@ -244,11 +241,10 @@ static void link_blob(const char *repository)
 
 /* --- tests ------------------------------------------------------------------------------------ */
 
-static void test_manifests__push_pull_delete(void **state)
+static void test_manifests__push_pull_delete(void **)
 {
     char digest[DIGEST_TEXT_MAX], target[300];
 
-    (void)state;
     digest_text(IMAGE "}", digest);
     talk("PUT", "/v2/a/b/manifests/v1", "Content-Type: " OCI "\r\n", IMAGE "}");
     assert_status(201);
@@ -295,12 +291,11 @@ static void test_manifests__push_pull_delete(void **state)
     assert_body("{\"name\":\"a/b\",\"tags\":[]}");
 }
 
-static void test_manifests__bad_pushes(void **state)
+static void test_manifests__bad_pushes(void **)
 {
     char *large = memory_alloc(MANIFEST_SIZE_MAX + 2);
     char digest[DIGEST_TEXT_MAX], target[300];
 
-    (void)state;
     memset(large, ' ', MANIFEST_SIZE_MAX + 1);
     large[MANIFEST_SIZE_MAX + 1] = '\0';
     talk("PUT", "/v2/a/b/manifests/v1", "Content-Type: " OCI "\r\n", large);
@@ -335,9 +330,8 @@ static void test_manifests__bad_pushes(void **state)
     assert_answer("NAME_UNKNOWN");
 }
 
-static void test_manifests__conditions(void **state)
+static void test_manifests__conditions(void **)
 {
-    (void)state;
     talk("PUT", "/v2/a/b/manifests/c", "Content-Type: " OCI "\r\nIf-None-Match: *\r\n", IMAGE "}");
     assert_status(201);
     talk("PUT", "/v2/a/b/manifests/c", "Content-Type: " OCI "\r\nIf-None-Match: *\r\n", IMAGE "}");
@@ -356,9 +350,8 @@ static void test_manifests__conditions(void **state)
     assert_status(200);
 }
 
-static void test_manifests__promotion_only_is_refused_with_the_way_to_go(void **state)
+static void test_manifests__promotion_only_is_refused_with_the_way_to_go(void **)
 {
-    (void)state;
     talk("PUT", "/v2/prod/b/manifests/v1", "Content-Type: " OCI "\r\n", IMAGE "}");
     assert_status(403);
     assert_answer("\"code\":\"DENIED\"");
@@ -368,9 +361,8 @@ static void test_manifests__promotion_only_is_refused_with_the_way_to_go(void **
     assert_status(403);
 }
 
-static void test_manifests__without_a_quorum(void **state)
+static void test_manifests__without_a_quorum(void **)
 {
-    (void)state;
     talk("PUT", "/v2/a/b/manifests/q", "Content-Type: " OCI "\r\n", IMAGE "}");
     assert_status(201);
     atomic_store(&has_quorum, false);
@@ -385,9 +377,8 @@ static void test_manifests__without_a_quorum(void **state)
     assert_answer("X-Caisson-Consistency: stale\r\n");
 }
 
-static void test_lists__pages(void **state)
+static void test_lists__pages(void **)
 {
-    (void)state;
     link_blob("pages");
     talk("PUT", "/v2/pages/manifests/a", "Content-Type: " OCI "\r\n", IMAGE "}");
     talk("PUT", "/v2/pages/manifests/b", "Content-Type: " OCI "\r\n", IMAGE "}");
@@ -408,11 +399,10 @@ static void test_lists__pages(void **state)
     assert_answer("Link: </v2/_catalog?last=a/b&n=1>; rel=\"next\"\r\n");
 }
 
-static void test_referrers__list_and_filter(void **state)
+static void test_referrers__list_and_filter(void **)
 {
     char digest[DIGEST_TEXT_MAX];
 
-    (void)state;
     talk("GET", "/v2/none/referrers/" EMPTY, "", NULL);
     assert_status(200);
     assert_answer("Content-Type: application/vnd.oci.image.index.v1+json\r\n");
@@ -438,12 +428,11 @@ static void test_referrers__list_and_filter(void **state)
     assert_answer("\"manifests\":[]}");
 }
 
-static void test_access__basic(void **state)
+static void test_access__basic(void **)
 {
     const char *admin = credentials;
     int i;
 
-    (void)state;
     credentials = "Og=="; /* Empty. */
     talk("GET", "/v2/", "", NULL);
     assert_status(401);
@@ -497,12 +486,11 @@ static void put_user(const char *name, const char *glob, unsigned actions)
 
 /* A command of this test alone: sets the rule that promotion/ would set. */
 static void apply_rule(const struct command_context *context, struct unpacker *body,
-                       struct outcome *outcome)
+                       struct outcome *)
 {
     const struct bytes pattern = BYTES_LITERAL("prod/**"), stage = BYTES_LITERAL("live");
     const enum write_mode mode = WRITE_PROMOTION_ONLY;
 
-    (void)outcome;
     unpack_skip(body);
     catalog_set_rules(context->txn, BYTES_LITERAL("shop"), &pattern, &stage, &mode, 1);
 }
@@ -521,9 +509,8 @@ static void put_rule(void)
 
 static uv_loop_t content_loop; /* The server's own loop does not exist until the server starts. */
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-    (void)state;
     assert_int_equal(uv_loop_init(&content_loop), 0);
     fixture_init(&fixture);
     catalog_close(fixture.catalog);
@@ -545,9 +532,8 @@ static int set_up(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-    (void)state;
     http_server_stop(&server);
     content_close(&worker_content);
     (void)uv_run(&content_loop, UV_RUN_DEFAULT);

@@ -21,13 +21,12 @@ static int count_open(const struct test_node *node)
 }
 
 /* Clients start anew after an error, and nobody comes back to finish or cancel what has failed. */
-static void test_limits__failed_uploads_are_not_unfinished_ones(void **state)
+static void test_limits__failed_uploads_are_not_unfinished_ones(void **)
 {
     struct test_node *node = &cluster.nodes[0];
     struct bytes content = BYTES_LITERAL("nobody comes back");
     char location[512], digest[DIGEST_TEXT_MAX];
 
-    (void)state;
     node_stop(node);
     node_start(node, "127.0.0.1:0");
     digest_text(content, digest);
@@ -45,12 +44,11 @@ static void test_limits__failed_uploads_are_not_unfinished_ones(void **state)
     assert_int_equal(count_open(node), 1);
 }
 
-static void test_limits__full_disk(void **state)
+static void test_limits__full_disk(void **)
 {
     struct test_node *node = &cluster.nodes[0];
     struct answer answer;
 
-    (void)state;
     node_stop(node);
     node->uploads.free_min = UINT64_MAX;
     node_start(node, "127.0.0.1:0");
@@ -62,12 +60,11 @@ static void test_limits__full_disk(void **state)
 }
 
 /* As many as one likes may be sent at once. What nobody continues makes room. */
-static void test_limits__abandoned_uploads_make_room(void **state)
+static void test_limits__abandoned_uploads_make_room(void **)
 {
     struct test_node *node = &cluster.nodes[0];
     char locations[4][512];
 
-    (void)state;
     node_stop(node);
     node->uploads.per_actor = 2;
     node_start(node, "127.0.0.1:0");
@@ -91,12 +88,11 @@ static void test_limits__abandoned_uploads_make_room(void **state)
     assert_int_equal(ask_status(0, "GET", locations[2], NULL, BYTES_NONE), 204);
 }
 
-static void test_limits__a_full_table_costs_the_user_with_most_uploads(void **state)
+static void test_limits__a_full_table_costs_the_user_with_most_uploads(void **)
 {
     struct test_node *node = &cluster.nodes[0];
     char first[512], second[512], third[512];
 
-    (void)state;
     node_stop(node);
     node->uploads.total = 2;
     node_start(node, "127.0.0.1:0");

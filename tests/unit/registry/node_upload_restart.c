@@ -51,30 +51,27 @@ static void push_over_a_restart(const char *repository, struct bytes content, si
     assert_int_equal(put(0, location, digest, BYTES_NONE), 201);
 }
 
-static void test_restart__an_upload_on_the_disk_goes_on(void **state)
+static void test_restart__an_upload_on_the_disk_goes_on(void **)
 {
     uint8_t *data = random_content(BIG_SIZE);
 
-    (void)state;
     push_over_a_restart("on-disk", bytes_of(data, BIG_SIZE), 2u << 20, 3u << 20, "0-5242879");
     free(data);
 }
 
-static void test_restart__an_upload_in_memory_goes_on(void **state)
+static void test_restart__an_upload_in_memory_goes_on(void **)
 {
     uint8_t *data = random_content(900000);
 
-    (void)state;
     push_over_a_restart("in-memory", bytes_of(data, 900000), 300000, 200000, "0-499999");
     free(data);
 }
 
-static void test_restart__one_without_bytes_goes_on(void **state)
+static void test_restart__one_without_bytes_goes_on(void **)
 {
     struct bytes content = BYTES_LITERAL("all at once");
     char location[512], digest[DIGEST_TEXT_MAX];
 
-    (void)state;
     digest_text(content, digest);
     open_session(0, "empty", location);
     restart(0);
@@ -82,11 +79,10 @@ static void test_restart__one_without_bytes_goes_on(void **state)
     expect_content(1, "empty", content);
 }
 
-static void test_restart__a_canceled_upload_stays_away(void **state)
+static void test_restart__a_canceled_upload_stays_away(void **)
 {
     char location[512];
 
-    (void)state;
     open_session(0, "canceled", location);
     assert_int_equal(ask_status(0, "PATCH", location, NULL, BYTES_LITERAL("some")), 202);
     assert_int_equal(ask_status(0, "DELETE", location, NULL, BYTES_NONE), 204);
@@ -106,7 +102,7 @@ static void write_list(const char *path, struct bytes list)
 
 /* A crash leaves no list. Neither does a damaged one, or that of another member, bring anything
  * back. */
-static void test_restart__after_a_crash_uploads_are_unknown(void **state)
+static void test_restart__after_a_crash_uploads_are_unknown(void **)
 {
     const struct bytes lists[] = {BYTES_NONE, BYTES_LITERAL(""), BYTES_LITERAL("rubbish"),
                                   BYTES_LITERAL("\x93\x01\x00\x90")};
@@ -114,7 +110,6 @@ static void test_restart__after_a_crash_uploads_are_unknown(void **state)
     uint8_t *data = random_content(2 * UPLOAD_KEPT_MAX);
     char location[512], internal[64], path[128];
 
-    (void)state;
     snprintf(path, sizeof path, "%s/uploads/" LEFT_LIST, node->directory);
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
         open_session(0, "lost", location);
@@ -162,14 +157,13 @@ static void patch_late(void *data)
     buffer_release(&answer.body);
 }
 
-static void test_away__requests_wait_for_a_node_that_is_restarted(void **state)
+static void test_away__requests_wait_for_a_node_that_is_restarted(void **)
 {
     struct test_node *node = &cluster.nodes[0];
     char location[512], internal[64];
     struct late late = {.location = location};
     uv_thread_t thread;
 
-    (void)state;
     open_session(0, "away", location);
     assert_int_equal(ask_status(0, "PATCH", location, NULL, BYTES_LITERAL("some")), 202);
     memcpy(internal, node->internal, sizeof internal);
@@ -186,11 +180,10 @@ static void test_away__requests_wait_for_a_node_that_is_restarted(void **state)
     expect_range(1, location, "0-7");
 }
 
-static void test_away__nobody_waits_for_one_that_stays_away(void **state)
+static void test_away__nobody_waits_for_one_that_stays_away(void **)
 {
     char location[512];
 
-    (void)state;
     open_session(0, "gone", location);
     say_leaving(0, true, RESTART_WAIT_MS);
     node_stop(&cluster.nodes[0]);

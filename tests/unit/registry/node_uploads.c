@@ -18,13 +18,12 @@ static size_t count_all_uploads(void)
     return count_uploads(0) + count_uploads(1) + count_uploads(2);
 }
 
-static void test_memory__has_a_small_upload_until_it_is_complete(void **state)
+static void test_memory__has_a_small_upload_until_it_is_complete(void **)
 {
     uint8_t *data = random_content(UPLOAD_KEPT_MAX);
     struct bytes content = bytes_of(data, UPLOAD_KEPT_MAX);
     char location[512], digest[DIGEST_TEXT_MAX];
 
-    (void)state;
     digest_text(content, digest);
     open_session(0, "small", location);
     assert_int_equal(ask_status(0, "PATCH", location, "Transfer-Encoding: chunked",
@@ -40,14 +39,13 @@ static void test_memory__has_a_small_upload_until_it_is_complete(void **state)
     free(data);
 }
 
-static void test_memory__gives_way_to_the_disk(void **state)
+static void test_memory__gives_way_to_the_disk(void **)
 {
     uint8_t *data = random_content(BIG_SIZE);
     struct bytes content = bytes_of(data, BIG_SIZE);
     char location[512], digest[DIGEST_TEXT_MAX];
     struct answer answer;
 
-    (void)state;
     digest_text(content, digest);
     open_session(0, "grows", location);
     assert_int_equal(ask_status(0, "PATCH", location, NULL, bytes_slice(content, 0, 400000)), 202);
@@ -70,14 +68,13 @@ static void test_memory__gives_way_to_the_disk(void **state)
     free(data);
 }
 
-static void test_memory__of_all_uploads_is_bounded(void **state)
+static void test_memory__of_all_uploads_is_bounded(void **)
 {
     enum { FIT = UPLOADS_KEPT_MAX / UPLOAD_KEPT_MAX };
     struct uploads *uploads = cluster.nodes[0].content.uploads;
     struct session *sessions[FIT + 1];
     struct reason why;
 
-    (void)state;
     for (unsigned i = 0; i <= FIT; i++) {
         assert_int_equal(
             session_create_copy(uploads, BYTES_LITERAL("another node"), false, &sessions[i], &why),
@@ -105,14 +102,13 @@ static unsigned begin_upload(const char *repository, struct bytes content, char 
     return count_uploads(1) == 1 ? 1 : 2;
 }
 
-static void test_down__a_node_that_was_left_out_keeps_nothing_of_the_upload(void **state)
+static void test_down__a_node_that_was_left_out_keeps_nothing_of_the_upload(void **)
 {
     uint8_t *data = random_content(BIG_SIZE);
     struct bytes content = bytes_of(data, BIG_SIZE);
     char location[512], digest[DIGEST_TEXT_MAX];
     unsigned target;
 
-    (void)state;
     digest_text(content, digest);
     target = begin_upload("left-out", bytes_slice(content, 0, 2 * BLOB_TEST_SIZE), location);
     freeze(target);
@@ -129,14 +125,13 @@ static void test_down__a_node_that_was_left_out_keeps_nothing_of_the_upload(void
     free(data);
 }
 
-static void thaw_soon(void *data)
+static void thaw_soon(void *)
 {
-    (void)data;
     usleep(1000000);
     thaw();
 }
 
-static void test_down__a_slow_node_stays_in_the_upload(void **state)
+static void test_down__a_slow_node_stays_in_the_upload(void **)
 {
     uint8_t *data = random_content(BIG_SIZE);
     struct bytes content = bytes_of(data, BIG_SIZE);
@@ -145,7 +140,6 @@ static void test_down__a_slow_node_stays_in_the_upload(void **state)
     uv_thread_t thread;
     unsigned target;
 
-    (void)state;
     digest_text(content, digest);
     digest_of(DIGEST_SHA256, content, &id);
     target = begin_upload("slow", bytes_slice(content, 0, 2 * BLOB_TEST_SIZE), location);
@@ -160,7 +154,7 @@ static void test_down__a_slow_node_stays_in_the_upload(void **state)
 }
 
 /* Requests of one upload come on several connections, in any order. */
-static void test_down__an_upload_that_was_given_up_does_not_begin_again(void **state)
+static void test_down__an_upload_that_was_given_up_does_not_begin_again(void **)
 {
     static const char uuid[] = "00000000000000aa-0123456789abcdef0123456789abcdef";
     struct bytes id = BYTES_LITERAL(uuid), node = BYTES_LITERAL("another node");
@@ -168,7 +162,6 @@ static void test_down__an_upload_that_was_given_up_does_not_begin_again(void **s
     struct session *session;
     struct reason why;
 
-    (void)state;
     assert_int_equal(session_adopt(uploads, id, node, BYTES_LITERAL("user"), &session, &why), OK);
     session_checkin(session, NULL);
     session_cancel(uploads, id, node, NULL);

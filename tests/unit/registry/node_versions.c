@@ -44,14 +44,13 @@ static void check(struct catalog_fixture *fixture, const char *after, size_t max
     assert_string_equal(names.text, expected);
 }
 
-static void test_versions__the_highest_comes_first(void **state)
+static void test_versions__the_highest_comes_first(void **)
 {
     static const char *const tags[] = {"1.9.0",       "main",        "1.10.0",
                                        "v2.0.0-rc.1", "2026.12.24",  "1.9",
                                        "dev-build",   "1.10.0-rc.2", "1.10.0-rc.10"};
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     check(&fixture, "", 100, "");
     for (size_t i = 0; i < sizeof tags / sizeof tags[0]; i++) {
@@ -65,12 +64,11 @@ static void test_versions__the_highest_comes_first(void **state)
     fixture_end(&fixture);
 }
 
-static void test_versions__many_come_in_pages(void **state)
+static void test_versions__many_come_in_pages(void **)
 {
     struct catalog_fixture fixture;
     char tag[16], expected[64];
 
-    (void)state;
     fixture_init(&fixture);
     for (unsigned i = 0; i < 40; i++) {
         snprintf(tag, sizeof tag, "1.%u", i * 7 % 40);
@@ -102,12 +100,11 @@ static void check_page(struct catalog_fixture *fixture, const char *part, const 
     assert_string_equal(names.text, expected);
 }
 
-static void test_versions__a_page_is_selected_alone(void **state)
+static void test_versions__a_page_is_selected_alone(void **)
 {
     struct catalog_fixture fixture;
     char tag[80], expected[64];
 
-    (void)state;
     fixture_init(&fixture);
     check_page(&fixture, "", "", 3, "");
     for (unsigned i = 0; i < 40; i++) {
@@ -151,13 +148,12 @@ static struct versions *open_web(struct catalog_fixture *fixture)
 }
 
 /* Pages share what was sorted once, until a tag comes or goes. */
-static void test_versions__pages_follow_changes(void **state)
+static void test_versions__pages_follow_changes(void **)
 {
     struct catalog_fixture fixture;
     static const char *const tags[] = {"1", "2", "3", "4"};
     struct versions *first, *second;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_6);
     for (size_t i = 0; i < sizeof tags / sizeof tags[0]; i++) {

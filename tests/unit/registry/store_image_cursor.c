@@ -51,12 +51,11 @@ static void assert_too_deep(const struct catalog_fixture *fixture, enum error er
     assert_non_null(strstr(fixture->result.why.text, "8 levels"));
 }
 
-static void test_push__a_refused_index_leaves_nothing(void **state)
+static void test_push__a_refused_index_leaves_nothing(void **)
 {
     struct digest ninth = nested_digest(9);
     struct catalog_fixture fixture;
 
-    (void)state;
     begin(&fixture, LEVEL_8);
     assert_int_equal(nested_chain(&fixture, WEB, 8), OK);
     assert_too_deep(&fixture, nested_chain(&fixture, WEB, 9));
@@ -64,11 +63,10 @@ static void test_push__a_refused_index_leaves_nothing(void **state)
     fixture_end(&fixture);
 }
 
-static void test_push__an_older_deep_index_can_be_pushed_again(void **state)
+static void test_push__an_older_deep_index_can_be_pushed_again(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     begin(&fixture, LEVEL_7);
     assert_int_equal(nested_chain(&fixture, WEB, 12), OK);
     fixture_set_level(&fixture, LEVEL_8);
@@ -79,12 +77,11 @@ static void test_push__an_older_deep_index_can_be_pushed_again(void **state)
 }
 
 /* 1,000 to the power of 8 paths lead to the image. */
-static void test_cursor__shared_children_are_read_once(void **state)
+static void test_cursor__shared_children_are_read_once(void **)
 {
     struct catalog_fixture fixture;
     unsigned children[1000];
 
-    (void)state;
     begin(&fixture, LEVEL_8);
     assert_int_equal(nested_chain(&fixture, WEB, 0), OK);
     for (unsigned level = 1; level <= 8; level++) {
@@ -100,7 +97,7 @@ static void test_cursor__shared_children_are_read_once(void **state)
     fixture_end(&fixture);
 }
 
-static void test_cursor__a_referrer_may_list_its_subject_and_have_gaps(void **state)
+static void test_cursor__a_referrer_may_list_its_subject_and_have_gaps(void **)
 {
     const struct reference children[] = {{REFERENCE_MANIFEST, nested_digest(1)},
                                          {REFERENCE_MANIFEST, digest_of_text("missing")}};
@@ -108,7 +105,6 @@ static void test_cursor__a_referrer_may_list_its_subject_and_have_gaps(void **st
     struct catalog_fixture fixture;
     struct walked walked;
 
-    (void)state;
     begin(&fixture, LEVEL_8);
     assert_int_equal(nested_chain(&fixture, WEB, 1), OK);
     put.media_type = text_of(INDEX_TYPE);
@@ -166,9 +162,8 @@ static unsigned check_graph(unsigned seed, unsigned level)
     return n_deep;
 }
 
-static void test_property__a_walk_is_complete_or_says_so(void **state)
+static void test_property__a_walk_is_complete_or_says_so(void **)
 {
-    (void)state;
     for (unsigned level = LEVEL_7; level <= LEVEL_8; level++) {
         unsigned n_deep = 0;
 
@@ -179,7 +174,7 @@ static void test_property__a_walk_is_complete_or_says_so(void **state)
     }
 }
 
-static void test_restore__has_the_limit_of_its_level(void **state)
+static void test_restore__has_the_limit_of_its_level(void **)
 {
     static const struct {
         unsigned level, depth, n_deleted;
@@ -191,7 +186,6 @@ static void test_restore__has_the_limit_of_its_level(void **state)
         {LEVEL_8, 100, 101, OK}, {LEVEL_8, 101, 102, ERROR_TOO_LARGE},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct digest root = nested_digest(cases[i].depth);
         struct buffer command = fixture_command();
@@ -229,20 +223,18 @@ static enum error cache_chain(struct catalog_fixture *fixture, unsigned depth)
     return error;
 }
 
-static void test_remote__has_the_same_limit(void **state)
+static void test_remote__has_the_same_limit(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     begin(&fixture, LEVEL_8);
     assert_int_equal(cache_chain(&fixture, 8), OK);
     assert_too_deep(&fixture, cache_chain(&fixture, 9));
     fixture_end(&fixture);
 }
 
-static void test_eviction__takes_a_deep_image_whole_and_no_other(void **state)
+static void test_eviction__takes_a_deep_image_whole_and_no_other(void **)
 {
-    (void)state;
     for (unsigned depth = 8; depth <= 9; depth++) {
         const struct eviction_goal goal = {.bytes = depth + 1, .now_ms = 1};
         struct buffer command = fixture_command();
@@ -294,9 +286,8 @@ static uint64_t room_beside_lease(unsigned level, unsigned depth)
     return room.bytes;
 }
 
-static void test_quota__a_partial_walk_promises_no_room(void **state)
+static void test_quota__a_partial_walk_promises_no_room(void **)
 {
-    (void)state;
     assert_int_equal(room_beside_lease(LEVEL_7, 7), 5);
     assert_int_equal(room_beside_lease(LEVEL_7, 8), 6);
     assert_int_equal(room_beside_lease(LEVEL_8, 8), 5);
@@ -322,22 +313,20 @@ static uint64_t room_beside_arrival(const char *repository, enum reference_kind 
     return room.bytes;
 }
 
-static void test_quota__what_an_arriving_manifest_names_is_no_room(void **state)
+static void test_quota__what_an_arriving_manifest_names_is_no_room(void **)
 {
     const size_t manifest = strlen("one"), layer = strlen("layer of one");
 
-    (void)state;
     assert_int_equal(room_beside_arrival(WEB, REFERENCE_LAYER, "layer of one"), manifest + layer);
     assert_int_equal(room_beside_arrival(CACHED, REFERENCE_LAYER, "layer of one"), manifest);
     assert_int_equal(room_beside_arrival(CACHED, REFERENCE_MANIFEST, "one"), 0);
 }
 
-static void test_digest_set__does_not_contain_a_digest_of_zeros(void **state)
+static void test_digest_set__does_not_contain_a_digest_of_zeros(void **)
 {
     struct digest digest = nested_digest(0);
     struct digest_set set = {};
 
-    (void)state;
     assert_true(digest_set_add(&set, &digest));
     memset(digest.raw, 0, sizeof digest.raw);
     assert_false(digest_set_has(&set, &digest));

@@ -32,7 +32,7 @@ static struct manifest_record manifest_of(const struct digest *digest)
 
 /* --- references ------------------------------------------------------------------------------- */
 
-static void test_references__keep_their_own_fields_at_any_position(void **state)
+static void test_references__keep_their_own_fields_at_any_position(void **)
 {
     struct reference all[] = {
         {REFERENCE_CONFIG, digest_of_text("a"), 1, false, "", 0, true},
@@ -41,7 +41,6 @@ static void test_references__keep_their_own_fields_at_any_position(void **state)
         {REFERENCE_MANIFEST, digest_of_text("d"), 4, false, UNKNOWN, 8, false},
     };
 
-    (void)state;
     for (size_t first = 0; first < COUNT(all); first++) {
         struct buffer packed = fixture_command();
         struct manifest_record manifest = {.size = 0};
@@ -66,7 +65,7 @@ static void test_references__keep_their_own_fields_at_any_position(void **state)
     }
 }
 
-static void test_references__must_be_well_formed_and_within_the_limit(void **state)
+static void test_references__must_be_well_formed_and_within_the_limit(void **)
 {
     static const struct {
         const char *name;
@@ -84,7 +83,6 @@ static void test_references__must_be_well_formed_and_within_the_limit(void **sta
         {"no digest", 1, 4, REFERENCE_LAYER, 0, false, ERROR_INVALID},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         const struct digest digest = rows[i].has_digest ? digest_of_text("a") : (struct digest){};
         struct buffer packed = fixture_command();
@@ -159,9 +157,8 @@ static unsigned traits_of(const struct digest *digest)
     return traits;
 }
 
-static void test_kind__follows_what_tools_do_with_the_manifest(void **state)
+static void test_kind__follows_what_tools_do_with_the_manifest(void **)
 {
-    (void)state;
     for (unsigned level = LEVEL_7; level <= LEVEL_8; level++) {
         content_fixture_init(&fixture, level);
         for (size_t i = 0; i < COUNT(kind_cases); i++) {
@@ -218,7 +215,7 @@ static void play(const char *steps)
     }
 }
 
-static void test_tag__names_a_part_only_with_a_sign_from_the_same_push(void **state)
+static void test_tag__names_a_part_only_with_a_sign_from_the_same_push(void **)
 {
     static const struct {
         const char *steps;
@@ -230,7 +227,6 @@ static void test_tag__names_a_part_only_with_a_sign_from_the_same_push(void **st
         {"a.r", true, false, false}, {"ac", true, false, false},  {"sO", false, false, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         const struct bytes app = text_of(APP), tag = text_of("v1");
         const char *steps = rows[i].steps;
@@ -267,7 +263,7 @@ static void describe_history(char out[16])
     *out = '\0';
 }
 
-static void test_index__takes_only_its_own_parts_out_of_the_history(void **state)
+static void test_index__takes_only_its_own_parts_out_of_the_history(void **)
 {
     static const struct {
         const char *steps, *history;
@@ -276,7 +272,6 @@ static void test_index__takes_only_its_own_parts_out_of_the_history(void **state
         {"s:I", "I"},  {"a-I", "a-I"}, {"a-rI", "a-I"}, {"IarI", "II"},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         char history[16];
 
@@ -295,9 +290,8 @@ static void set_tag_anew(const struct command_context *context, const void *dige
     tag_set(context, text_of(APP), text_of("v1"), digest);
 }
 
-static void test_tag__counts_adjoining_times_of_one_image_as_one_from_level_8_on(void **state)
+static void test_tag__counts_adjoining_times_of_one_image_as_one_from_level_8_on(void **)
 {
-    (void)state;
     for (unsigned level = LEVEL_7; level <= LEVEL_8; level++) {
         struct digest image;
         uint64_t pushed_ms;
@@ -320,7 +314,7 @@ static bool only_attests(const struct digest *index, const struct digest *image)
     return index_only_attests(&txn, text_of(APP), &manifest, image);
 }
 
-static void test_index__only_attests_if_nothing_else_can_run_under_it(void **state)
+static void test_index__only_attests_if_nothing_else_can_run_under_it(void **)
 {
     static const struct {
         struct content_shape index;
@@ -339,7 +333,6 @@ static void test_index__only_attests_if_nothing_else_can_run_under_it(void **sta
     };
     struct digest image;
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_8);
     image = push_letter('a', NULL);
     (void)push_letter('r', NULL);
@@ -379,12 +372,11 @@ static struct platforms platforms_of(const struct digest *index)
     return platforms;
 }
 
-static void test_platforms__include_an_entry_whose_manifest_is_unknown(void **state)
+static void test_platforms__include_an_entry_whose_manifest_is_unknown(void **)
 {
     struct platforms platforms;
     struct digest index;
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     index = push_letter('O', NULL);
     platforms = platforms_of(&index);
@@ -395,11 +387,10 @@ static void test_platforms__include_an_entry_whose_manifest_is_unknown(void **st
 }
 
 /* A push of the same bytes with another media type must not hide the platforms of an index. */
-static void test_platforms__are_found_whatever_other_types_the_index_has(void **state)
+static void test_platforms__are_found_whatever_other_types_the_index_has(void **)
 {
     static const char *const types[] = {"a/sorts-first", "z/sorts-last"};
 
-    (void)state;
     for (size_t i = 0; i < COUNT(types); i++) {
         struct platforms platforms;
         struct digest index;
@@ -416,13 +407,12 @@ static void test_platforms__are_found_whatever_other_types_the_index_has(void **
     }
 }
 
-static void test_walk__counts_referrers_as_entries_but_not_layers(void **state)
+static void test_walk__counts_referrers_as_entries_but_not_layers(void **)
 {
     struct image_cursor cursor;
     struct digest image;
     size_t n = 0;
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     image = push_letter('a', NULL);
     (void)content_push(&fixture, APP, &(struct content_shape){"note", .subject = "amd64"}, NULL);
@@ -439,9 +429,8 @@ static void test_walk__counts_referrers_as_entries_but_not_layers(void **state)
 }
 
 /* The last index has 5^8 paths to the image, which is more than IMAGE_ENTRIES_MAX. */
-static void test_depth__is_checked_without_taking_every_path(void **state)
+static void test_depth__is_checked_without_taking_every_path(void **)
 {
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     (void)fixture_image(&fixture, APP, "0", NULL);
     for (unsigned i = 0; i < IMAGE_DEPTH_MAX; i++) {

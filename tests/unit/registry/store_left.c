@@ -49,12 +49,10 @@ static void next_run(struct fixture *fixture)
     assert_int_equal(blob_store_open(fixture->directory.path, &fixture->store, NULL), OK);
 }
 
-static void done_cb(struct upload *upload, void *data, enum error status, const struct reason *why)
+static void done_cb(struct upload *, void *data, enum error status, const struct reason *)
 {
     struct fixture *fixture = data;
 
-    (void)upload;
-    (void)why;
     fixture->status = status;
     fixture->is_done = true;
 }

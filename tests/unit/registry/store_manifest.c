@@ -29,7 +29,7 @@ static enum error delete_tag(struct catalog_fixture *fixture, const char *reposi
 
 /* --- missing references ---------------------------------------------------------------------- */
 
-static void test_put__missing_references_are_listed(void **state)
+static void test_put__missing_references_are_listed(void **)
 {
     struct catalog_fixture fixture;
     struct reference references[5] = {{REFERENCE_CONFIG, digest_of_text("there"), 5, false, ""},
@@ -41,7 +41,6 @@ static void test_put__missing_references_are_listed(void **state)
     struct unpacker in;
     struct digest listed;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(fixture_blob(&fixture, REPOSITORY, "there"), OK);
     /* Content that another repository links does not count. */
@@ -64,13 +63,12 @@ static void test_put__missing_references_are_listed(void **state)
     fixture_end(&fixture);
 }
 
-static void test_put__index_children_are_manifests_of_the_repository(void **state)
+static void test_put__index_children_are_manifests_of_the_repository(void **)
 {
     struct catalog_fixture fixture;
     struct reference reference = {.kind = REFERENCE_MANIFEST};
     struct manifest_put put = fixture_put_of(REPOSITORY, "index");
 
-    (void)state;
     fixture_init(&fixture);
     reference.digest = fixture_image(&fixture, "dev/other", "one", NULL);
     put.media_type = text_of(INDEX_TYPE);
@@ -85,14 +83,13 @@ static void test_put__index_children_are_manifests_of_the_repository(void **stat
 /* Only what the client saw: somebody else may have moved the tag since. */
 /* --- conditions ------------------------------------------------------------------------------ */
 
-static void test_put__conditions(void **state)
+static void test_put__conditions(void **)
 {
     struct catalog_fixture fixture;
     struct manifest_put put = fixture_put_of(REPOSITORY, "second");
     struct bytes tags[2] = {text_of("v1"), text_of("v2")};
     struct digest first, at;
 
-    (void)state;
     fixture_init(&fixture);
     first = fixture_image(&fixture, REPOSITORY, "first", "v1");
     put.tags = tags;
@@ -150,7 +147,7 @@ static struct interval_list intervals_of(struct catalog_fixture *fixture, const 
     return list;
 }
 
-static void test_tag__the_newest_of_a_long_history(void **state)
+static void test_tag__the_newest_of_a_long_history(void **)
 {
     struct interval_list list = {.n = 0};
     struct catalog_fixture fixture;
@@ -158,7 +155,6 @@ static void test_tag__the_newest_of_a_long_history(void **state)
     struct digest last, other;
     struct catalog_txn txn;
 
-    (void)state;
     fixture_init(&fixture);
     other = fixture_image(&fixture, REPOSITORY, "other", "v0");
     (void)fixture_image(&fixture, REPOSITORY, "first", "v1");
@@ -182,13 +178,12 @@ static void test_tag__the_newest_of_a_long_history(void **state)
     fixture_release(&fixture);
 }
 
-static void test_tag__history_is_kept(void **state)
+static void test_tag__history_is_kept(void **)
 {
     struct catalog_fixture fixture;
     struct digest first, second;
     struct interval_list list;
 
-    (void)state;
     fixture_init(&fixture);
     first = fixture_image(&fixture, REPOSITORY, "first", "v1");
     (void)fixture_image(&fixture, REPOSITORY, "first", "v1"); /* The same again: no change. */
@@ -241,7 +236,7 @@ static void assert_tags(struct catalog_fixture *fixture, const char *last, const
     assert_string_equal(list.text, expected);
 }
 
-static void test_tag__many_by_one_put_and_listed_in_order(void **state)
+static void test_tag__many_by_one_put_and_listed_in_order(void **)
 {
     struct catalog_fixture fixture;
     struct manifest_put put = fixture_put_of(REPOSITORY, "m");
@@ -251,7 +246,6 @@ static void test_tag__many_by_one_put_and_listed_in_order(void **state)
     struct bytes name;
     struct catalog_txn txn;
 
-    (void)state;
     fixture_init(&fixture);
     put.tags = tags;
     put.n_tags = 4;
@@ -300,13 +294,12 @@ static size_t referrers(struct catalog_fixture *fixture, const struct digest *su
     return n;
 }
 
-static void test_referrers__before_and_after_their_subject(void **state)
+static void test_referrers__before_and_after_their_subject(void **)
 {
     struct catalog_fixture fixture;
     struct manifest_put put = fixture_put_of(REPOSITORY, "sbom 1");
     struct digest first;
 
-    (void)state;
     fixture_init(&fixture);
     put.subject = digest_of_text("one");
     put.artifact_type = text_of("application/x.sbom");
@@ -324,7 +317,7 @@ static void test_referrers__before_and_after_their_subject(void **state)
 }
 
 /* The same bytes as an index in one repository must not become one in another. */
-static void test_facts__of_another_media_type_stay_where_they_are(void **state)
+static void test_facts__of_another_media_type_stay_where_they_are(void **)
 {
     struct catalog_fixture fixture;
     struct manifest_put put = fixture_put_of("evil/repo", "one");
@@ -334,7 +327,6 @@ static void test_facts__of_another_media_type_stay_where_they_are(void **state)
     struct digest digest;
     size_t n = 0;
 
-    (void)state;
     fixture_init(&fixture);
     put.media_type = text_of(INDEX_TYPE);
     assert_int_equal(fixture_put(&fixture, &put), OK);

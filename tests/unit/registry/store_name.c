@@ -6,7 +6,7 @@
 #include "store/catalog/name.h"
 #include "tests/lib/test.h"
 
-static void test_name__grammar(void **state)
+static void test_name__grammar(void **)
 {
     static const char *const good[] = {
         "a",        "a/b",   "a.b",          "a_b",           "a__b",           "a-b",
@@ -17,7 +17,6 @@ static void test_name__grammar(void **state)
     uint8_t longest[NAME_MAX_SIZE + 1];
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof good / sizeof good[0]; i++) {
         assert_true(repository_name_is_valid(bytes_of_string(good[i])));
     }
@@ -32,7 +31,7 @@ static void test_name__grammar(void **state)
     assert_false(repository_name_is_valid(bytes_of(longest, NAME_MAX_SIZE + 1)));
 }
 
-static void test_tag__grammar(void **state)
+static void test_tag__grammar(void **)
 {
     static const char *const good[] = {
         "a", "A", "_", "1.2.3_build", "latest-", "a..b", "sha256-0123456789abcdef.sig"};
@@ -40,7 +39,6 @@ static void test_tag__grammar(void **state)
     uint8_t longest[TAG_MAX_SIZE + 1];
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof good / sizeof good[0]; i++) {
         assert_true(tag_is_valid(bytes_of_string(good[i])));
     }
@@ -52,7 +50,7 @@ static void test_tag__grammar(void **state)
     assert_false(tag_is_valid(bytes_of(longest, TAG_MAX_SIZE + 1)));
 }
 
-static void test_glob__examples(void **state)
+static void test_glob__examples(void **)
 {
     static const struct {
         const char *glob, *name;
@@ -77,7 +75,6 @@ static void test_glob__examples(void **state)
                  {"dev.x", "devax", false}};
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         if (repository_glob_match(bytes_of_string(cases[i].glob), bytes_of_string(cases[i].name)) !=
             cases[i].matches) {
@@ -103,13 +100,12 @@ static bool slow_match(const char *glob, const char *name)
     return name[0] != '\0' && (is_deep || name[0] != '/') && slow_match(glob, name + 1);
 }
 
-static void test_glob__agrees_with_the_definition(void **state)
+static void test_glob__agrees_with_the_definition(void **)
 {
     static const char letters[] = "ab/**";
     uint64_t seed = 42;
     unsigned matched = 0, round;
 
-    (void)state;
     for (round = 0; round < 200000; round++) {
         char glob[10], name[10];
         size_t glob_size, name_size, i;
@@ -136,12 +132,11 @@ static void test_glob__agrees_with_the_definition(void **state)
     assert_true(matched > 1000);
 }
 
-static void test_glob__hostile_pattern_is_fast(void **state)
+static void test_glob__hostile_pattern_is_fast(void **)
 {
     uint8_t glob[200], name[200];
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof glob; i++) {
         glob[i] = i % 2 == 0 ? '*' : 'a';
     }
@@ -163,9 +158,8 @@ static void assert_names(struct bytes packed, const char *expected)
     buffer_release(&seen);
 }
 
-static void test_names__a_loop_ends_with_the_list_or_its_first_fault(void **state)
+static void test_names__a_loop_ends_with_the_list_or_its_first_fault(void **)
 {
-    (void)state;
     assert_names(BYTES_NONE, "");
     assert_names(BYTES_LITERAL("\x90"), "");
     assert_names(BYTES_LITERAL("\xa1x"), ""); /* No list. */
@@ -173,7 +167,7 @@ static void test_names__a_loop_ends_with_the_list_or_its_first_fault(void **stat
     assert_names(BYTES_LITERAL("\x93\xa1x\x07\xa1y"), "[x]");
 }
 
-static void test_glob__one_that_can_never_match_gets_a_correction(void **state)
+static void test_glob__one_that_can_never_match_gets_a_correction(void **)
 {
     static const char *const good[] = {"*", "**", "a", "a/**/b", "a-*", "*.*", "a_*_b", "***/a"};
     static const char *const bad[][2] = {{"prod/**/", "mean prod/**?"},
@@ -190,7 +184,6 @@ static void test_glob__one_that_can_never_match_gets_a_correction(void **state)
                                          {"", "1 to 200 bytes"}};
     struct reason why;
 
-    (void)state;
     for (size_t i = 0; i < sizeof good / sizeof good[0]; i++) {
         assert_int_equal(glob_check_can_match(bytes_of_string(good[i]), &why), OK);
     }

@@ -89,11 +89,10 @@ static void tag_delete(struct catalog_fixture *fixture, const char *repository, 
     assert_int_equal(fixture_apply(fixture, &command), OK);
 }
 
-static void test_newest__tags_are_in_the_order_of_their_last_change(void **state)
+static void test_newest__tags_are_in_the_order_of_their_last_change(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_6);
     fixture_image(&fixture, REPO, "one", "z");
@@ -111,11 +110,10 @@ static void test_newest__tags_are_in_the_order_of_their_last_change(void **state
 }
 
 /* Those from before the order are all older than the others, and mix with them in no other way. */
-static void test_newest__tags_from_before_the_order_come_after_it(void **state)
+static void test_newest__tags_from_before_the_order_come_after_it(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_6 - 1);
     fixture_image(&fixture, REPO, "one", "b");
@@ -155,13 +153,12 @@ static unsigned bring_into_order(struct catalog_fixture *fixture)
     return steps;
 }
 
-static void test_newest__the_leader_brings_old_tags_into_the_order(void **state)
+static void test_newest__the_leader_brings_old_tags_into_the_order(void **)
 {
     struct catalog_fixture fixture;
     struct catalog_txn txn;
     char tag[16];
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_6 - 1);
     for (unsigned i = 0; i < 300; i++) { /* More than one command takes. */
@@ -189,12 +186,11 @@ static void test_newest__the_leader_brings_old_tags_into_the_order(void **state)
 }
 
 /* Nobody has to do anything in a cluster that was made with this level. */
-static void test_newest__an_empty_catalog_is_in_order(void **state)
+static void test_newest__an_empty_catalog_is_in_order(void **)
 {
     struct catalog_fixture fixture;
     struct catalog_txn txn;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_6);
     fixture_image(&fixture, REPO, "one", "a");
@@ -205,11 +201,10 @@ static void test_newest__an_empty_catalog_is_in_order(void **state)
     fixture_release(&fixture);
 }
 
-static void test_newest__repositories_are_in_the_order_of_their_newest_tag(void **state)
+static void test_newest__repositories_are_in_the_order_of_their_newest_tag(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_6 - 1);
     fixture_image(&fixture, "old/b", "one", "1");
@@ -257,14 +252,13 @@ static size_t count(struct catalog_fixture *fixture, const char *prefix)
     return n;
 }
 
-static void test_commits__images_are_found_by_the_beginning_of_one(void **state)
+static void test_commits__images_are_found_by_the_beginning_of_one(void **)
 {
     struct catalog_fixture fixture;
     struct digest one, two;
     struct catalog_txn txn;
     struct bytes commit;
 
-    (void)state;
     fixture_init(&fixture);
     one = fixture_image(&fixture, REPO, "one", "1");
     two = fixture_image(&fixture, REPO, "two", "2");
@@ -285,7 +279,7 @@ static void test_commits__images_are_found_by_the_beginning_of_one(void **state)
     fixture_release(&fixture);
 }
 
-static void test_commits__refuses_what_is_none(void **state)
+static void test_commits__refuses_what_is_none(void **)
 {
     static const char too_long[] =
         "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef0";
@@ -294,7 +288,6 @@ static void test_commits__refuses_what_is_none(void **state)
     struct catalog_fixture fixture;
     struct digest image, unknown = digest_of_text("nothing");
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_6);
     image = fixture_image(&fixture, REPO, "one", "1");

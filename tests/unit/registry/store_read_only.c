@@ -60,12 +60,11 @@ static enum error expire_tag(struct catalog_fixture *fixture, const char *reposi
     return fixture_apply(fixture, &command);
 }
 
-static void test_read_only__clients_change_nothing_and_read_the_text(void **state)
+static void test_read_only__clients_change_nothing_and_read_the_text(void **)
 {
     struct catalog_fixture fixture;
     struct digest image, found;
 
-    (void)state;
     begin(&fixture);
     image = fixture_image(&fixture, "dev/web", "one", "1.0");
     assert_int_equal(set(&fixture, "dev/**", "we move, back at 9"), OK);
@@ -92,14 +91,13 @@ static enum error rename_to(struct catalog_fixture *fixture, const char *from, c
     return fixture_apply(fixture, &command);
 }
 
-static void test_read_only__nothing_comes_back_or_gets_another_name(void **state)
+static void test_read_only__nothing_comes_back_or_gets_another_name(void **)
 {
     struct catalog_fixture fixture;
     struct buffer command;
     struct command_id id;
     struct digest image;
 
-    (void)state;
     begin(&fixture);
     image = fixture_image(&fixture, "dev/web", "one", "1.0");
     (void)fixture_image(&fixture, "dev/web", "two", "2.0");
@@ -115,13 +113,12 @@ static void test_read_only__nothing_comes_back_or_gets_another_name(void **state
     fixture_end(&fixture);
 }
 
-static void test_read_only__of_several_patterns_the_one_with_a_text_speaks(void **state)
+static void test_read_only__of_several_patterns_the_one_with_a_text_speaks(void **)
 {
     struct catalog_fixture fixture;
     struct read_only found;
     struct catalog_txn txn;
 
-    (void)state;
     begin(&fixture);
     assert_int_equal(set(&fixture, READ_ONLY_ALL, ""), OK);
     assert_int_equal(set(&fixture, "dev/*", "moved to the new site"), OK);
@@ -137,12 +134,11 @@ static void test_read_only__of_several_patterns_the_one_with_a_text_speaks(void 
     fixture_end(&fixture);
 }
 
-static void test_read_only__what_is_set_is_checked(void **state)
+static void test_read_only__what_is_set_is_checked(void **)
 {
     struct catalog_fixture fixture;
     char name[32];
 
-    (void)state;
     begin(&fixture);
     assert_int_equal(set(&fixture, "", "all"), ERROR_INVALID);
     assert_int_equal(lift(&fixture, "dev/**"), ERROR_NOT_FOUND);
@@ -155,11 +151,10 @@ static void test_read_only__what_is_set_is_checked(void **state)
     fixture_end(&fixture);
 }
 
-static void test_read_only__needs_its_level(void **state)
+static void test_read_only__needs_its_level(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_5);
     assert_int_equal(set(&fixture, "dev/**", ""), ERROR_UNSUPPORTED);

@@ -73,7 +73,7 @@ static unsigned count_whole(struct catalog_fixture *fixture, const struct image 
     return n;
 }
 
-static void test_removal__goes_in_parts_that_leave_images_whole_and_can_be_undone(void **state)
+static void test_removal__goes_in_parts_that_leave_images_whole_and_can_be_undone(void **)
 {
     static struct image images[INDEXES];
     struct removal_result result = {.is_done = false};
@@ -81,7 +81,6 @@ static void test_removal__goes_in_parts_that_leave_images_whole_and_can_be_undon
     struct digest other;
     unsigned left = INDEXES, n_commands = 0;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_7);
     other = fixture_image(&fixture, "dev/web2", "part 0", "v0");
@@ -112,7 +111,7 @@ static void test_removal__goes_in_parts_that_leave_images_whole_and_can_be_undon
     fixture_end(&fixture);
 }
 
-static void test_removal__an_image_with_many_tags_takes_several_commands(void **state)
+static void test_removal__an_image_with_many_tags_takes_several_commands(void **)
 {
     static char names[REMOVAL_WORK_MAX][8];
     static struct bytes tags[REMOVAL_WORK_MAX];
@@ -120,7 +119,6 @@ static void test_removal__an_image_with_many_tags_takes_several_commands(void **
     struct removal_result result = {.is_done = false};
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_7);
     (void)fixture_image(&fixture, "dev/web", "one", "first");
@@ -138,7 +136,7 @@ static void test_removal__an_image_with_many_tags_takes_several_commands(void **
     fixture_end(&fixture);
 }
 
-static void test_removal__needs_its_level_and_a_repository_that_may_change(void **state)
+static void test_removal__needs_its_level_and_a_repository_that_may_change(void **)
 {
     struct removal_result result = {.is_done = false};
     struct catalog_fixture fixture;
@@ -147,7 +145,6 @@ static void test_removal__needs_its_level_and_a_repository_that_may_change(void 
     struct command_id id;
     struct digest found;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_6);
     items[0] = (struct undeletion){text_of("a"), fixture_image(&fixture, "dev/web", "one", "1")};

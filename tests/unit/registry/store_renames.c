@@ -31,7 +31,7 @@
 
 /* An open promotion needs "one". */
 static void lease_apply(const struct command_context *context, struct unpacker *body,
-                        struct outcome *outcome)
+                        struct outcome *)
 {
     const struct lease lease = {.repository = text_of(OLD),
                                 .digest = digest_of_text("one"),
@@ -39,16 +39,14 @@ static void lease_apply(const struct command_context *context, struct unpacker *
                                 .time_ms = context->stamp_ms,
                                 .actor = context->actor};
 
-    (void)outcome;
     (void)unpack_nil(body);
     catalog_lease_put(context->txn, &lease);
 }
 
 /* Something is frozen. */
 static void hold_apply(const struct command_context *context, struct unpacker *body,
-                       struct outcome *outcome)
+                       struct outcome *)
 {
-    (void)outcome;
     (void)unpack_nil(body);
     table_put(context->txn, TABLE_HOLDS, text_of("7"), text_of("a freeze"));
 }
@@ -120,7 +118,7 @@ static void check_that_nothing_has_the_old_name(struct catalog_fixture *fixture)
     catalog_read_end(&txn);
 }
 
-static void test_rename__everything_comes_along(void **state)
+static void test_rename__everything_comes_along(void **)
 {
     static const struct newest_place first = {0, {NULL, 0}};
     const struct digest layer = digest_of_text("layer of one");
@@ -133,7 +131,6 @@ static void test_rename__everything_comes_along(void **state)
     uint64_t pulled_ms;
     size_t n = 0;
 
-    (void)state;
     start(&fixture);
     set_quota(&fixture, "dev/**", 1000);
     set_quota(&fixture, "team/**", 1000);
@@ -197,11 +194,10 @@ static unsigned copies_of(struct catalog_fixture *fixture, const char *content)
 }
 
 /* Nodes of all versions must get the same numbers, also while a recount is due. */
-static void test_rename__counts_the_wanted_copies_again(void **state)
+static void test_rename__counts_the_wanted_copies_again(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     start(&fixture);
     (void)fixture_image(&fixture, OLD, "one", "1.0");
     assert_int_equal(fixture_blob(&fixture, "base/os", "layer of one"), OK);
@@ -233,13 +229,12 @@ static enum error alias_of(struct catalog_fixture *fixture, const char *name, co
     return error;
 }
 
-static void test_rename__the_old_name_answers_for_a_time(void **state)
+static void test_rename__the_old_name_answers_for_a_time(void **)
 {
     struct catalog_fixture fixture;
     struct buffer command;
     struct command_id id;
 
-    (void)state;
     start(&fixture);
     (void)fixture_image(&fixture, OLD, "one", "1");
     assert_int_equal(rename_to(&fixture, OLD, NEW, 10000), OK);
@@ -262,13 +257,12 @@ static void test_rename__the_old_name_answers_for_a_time(void **state)
 }
 
 /* As an upload does that began before. */
-static void test_rename__nobody_begins_a_repository_of_the_old_name(void **state)
+static void test_rename__nobody_begins_a_repository_of_the_old_name(void **)
 {
     struct catalog_fixture fixture;
     struct buffer command;
     struct command_id id;
 
-    (void)state;
     start(&fixture);
     (void)fixture_image(&fixture, OLD, "one", "1");
     assert_int_equal(rename_to(&fixture, OLD, NEW, 100000), OK);
@@ -287,13 +281,12 @@ static void test_rename__nobody_begins_a_repository_of_the_old_name(void **state
     fixture_end(&fixture);
 }
 
-static void test_rename__refuses_what_would_do_harm(void **state)
+static void test_rename__refuses_what_would_do_harm(void **)
 {
     struct catalog_fixture fixture;
     struct buffer command;
     struct command_id id;
 
-    (void)state;
     start(&fixture);
     assert_int_equal(put_remote(&fixture, "hub", HUB_SETTINGS), OK);
     (void)fixture_image(&fixture, OLD, "one", "1");
@@ -317,7 +310,7 @@ static void test_rename__refuses_what_would_do_harm(void **state)
 }
 
 /* Whoever proposed the new name has not seen it. */
-static void test_rename__waits_for_a_freeze_that_just_began(void **state)
+static void test_rename__waits_for_a_freeze_that_just_began(void **)
 {
     struct catalog_fixture fixture;
     struct catalog_txn txn;
@@ -325,7 +318,6 @@ static void test_rename__waits_for_a_freeze_that_just_began(void **state)
     struct command_id id;
     struct digest holds;
 
-    (void)state;
     start(&fixture);
     (void)fixture_image(&fixture, OLD, "one", "1");
     catalog_read(fixture.catalog, &txn);
@@ -399,13 +391,12 @@ static bool move_history(struct catalog_fixture *fixture)
     return is_due;
 }
 
-static void test_rename__history_does_not_count_as_size(void **state)
+static void test_rename__history_does_not_count_as_size(void **)
 {
     const size_t rounds = RENAME_RECORDS_MAX / MOVING_TAGS + 1;
     struct catalog_fixture fixture;
     size_t steps = 0;
 
-    (void)state;
     start(&fixture);
     make_history(&fixture, rounds);
     assert_int_equal(rename_to(&fixture, OLD, NEW, 0), ERROR_DENIED);
@@ -420,7 +411,7 @@ static void test_rename__history_does_not_count_as_size(void **state)
     fixture_end(&fixture);
 }
 
-static void test_rename__both_names_work_while_the_history_moves(void **state)
+static void test_rename__both_names_work_while_the_history_moves(void **)
 {
     const size_t rounds = HISTORY_MOVE_MAX / MOVING_TAGS + 1;
     struct digest two = digest_of_text("two"), other;
@@ -428,7 +419,6 @@ static void test_rename__both_names_work_while_the_history_moves(void **state)
     struct deleted_manifest deleted;
     struct catalog_txn txn;
 
-    (void)state;
     start(&fixture);
     fixture_set_level(&fixture, LEVEL_7);
     make_history(&fixture, rounds);

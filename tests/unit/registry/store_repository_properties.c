@@ -144,11 +144,10 @@ static void run(uint64_t seed, char hash[65])
     fuzz_release(&fuzz);
 }
 
-static void test_repositories__random_commands(void **state)
+static void test_repositories__random_commands(void **)
 {
     char first[65], second[65];
 
-    (void)state;
     for (uint64_t seed = 1; seed <= 3; seed++) {
         run(seed, first);
         run(seed, second);

@@ -19,13 +19,12 @@
 
 /* Takes "one" with its config and layer from dev/shop/web to prod/shop/web, tag v1. */
 static void promote_apply(const struct command_context *context, struct unpacker *body,
-                          struct outcome *outcome)
+                          struct outcome *)
 {
     struct command_context promotion = *context;
     struct digest digest = digest_of_text("one"), config = digest_of_text("config of one"),
                   layer = digest_of_text("layer of one"), foreign = digest_of_text("foreign");
 
-    (void)outcome;
     unpack_skip(body);
     promotion.promotion = text_of("promotion-7");
     catalog_force_link(context->txn, text_of("prod/shop/web"), &config, context->stamp_ms);
@@ -70,13 +69,12 @@ static enum write_mode mode_of(struct catalog_fixture *fixture, const char *repo
     return rule.mode;
 }
 
-static void test_rules__most_strict_wins_and_replace(void **state)
+static void test_rules__most_strict_wins_and_replace(void **)
 {
     static const struct content_rule wide[] = {{"**", "all", WRITE_OPEN}, {NULL}};
     struct catalog_fixture fixture;
     char hash[65];
 
-    (void)state;
     start(&fixture);
     assert_int_equal(mode_of(&fixture, "prod/shop/web"), WRITE_OPEN);
     content_set_rules(&fixture, "shop", shop_rules);
@@ -128,14 +126,13 @@ static void make_write(struct buffer *command, const struct command_id *id, size
     }
 }
 
-static void test_rules__no_way_into_a_promotion_only_repository(void **state)
+static void test_rules__no_way_into_a_promotion_only_repository(void **)
 {
     struct catalog_fixture fixture;
     struct catalog_txn txn;
     char hash[65];
     size_t which;
 
-    (void)state;
     start(&fixture);
     (void)fixture_image(&fixture, "dev/shop/web", "one", "v1");
     content_set_rules(&fixture, "shop", shop_rules);
@@ -157,7 +154,7 @@ static void test_rules__no_way_into_a_promotion_only_repository(void **state)
     fixture_release(&fixture);
 }
 
-static void test_force__promotes_and_is_idempotent(void **state)
+static void test_force__promotes_and_is_idempotent(void **)
 {
     struct bytes prod = text_of("prod/shop/web");
     struct digest one = digest_of_text("one"), layer = digest_of_text("layer of one"),
@@ -171,7 +168,6 @@ static void test_force__promotes_and_is_idempotent(void **state)
     size_t intervals = 0, references = 0;
     char hash[65];
 
-    (void)state;
     start(&fixture);
     (void)fixture_image(&fixture, "dev/shop/web", "one", "v1");
     content_set_rules(&fixture, "shop", shop_rules);

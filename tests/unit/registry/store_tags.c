@@ -61,7 +61,7 @@ static size_t count_repository_hits(struct bytes repository)
            count_rows(tag_interval_cursor_after(&txn, repository, text_of("v1")));
 }
 
-static void test_lookups__find_nothing_for_a_name_that_no_key_can_hold(void **state)
+static void test_lookups__find_nothing_for_a_name_that_no_key_can_hold(void **)
 {
     const struct bytes overlong = content_overlong_name();
     struct deleted_manifest deleted;
@@ -70,7 +70,6 @@ static void test_lookups__find_nothing_for_a_name_that_no_key_can_hold(void **st
     struct alias alias;
     struct usage usage;
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     one = fixture_image(&fixture, APP, "one", "v1");
     gone = fixture_image(&fixture, APP, "gone", "v2");
@@ -95,7 +94,7 @@ static void test_lookups__find_nothing_for_a_name_that_no_key_can_hold(void **st
     fixture_end(&fixture);
 }
 
-static void test_commit__has_7_to_64_hexadecimal_digits(void **state)
+static void test_commit__has_7_to_64_hexadecimal_digits(void **)
 {
     static const struct {
         const char *commit;
@@ -109,7 +108,6 @@ static void test_commit__has_7_to_64_hexadecimal_digits(void **state)
         {"0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef0", false},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         EXPECT(rows[i].commit, commit_is_valid(text_of(rows[i].commit)), rows[i].is_valid);
     }
@@ -117,14 +115,13 @@ static void test_commit__has_7_to_64_hexadecimal_digits(void **state)
 
 /* --- history ---------------------------------------------------------------------------------- */
 
-static void test_history__of_a_tag_leaves_out_tags_that_begin_with_its_name(void **state)
+static void test_history__of_a_tag_leaves_out_tags_that_begin_with_its_name(void **)
 {
     const struct bytes app = text_of(APP), v1 = text_of("v1");
     struct digest one, two, other;
     struct tag_interval interval;
     uint64_t last_ms;
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     one = fixture_image(&fixture, APP, "one", "v1");
     two = fixture_image(&fixture, APP, "two", "v1");
@@ -153,11 +150,10 @@ static size_t history_length(const char *repository)
     return READ(count_rows(tag_interval_cursor(&txn, text_of(repository), BYTES_NONE)));
 }
 
-static void test_history__is_forgotten_in_steps_and_only_under_the_prefix(void **state)
+static void test_history__is_forgotten_in_steps_and_only_under_the_prefix(void **)
 {
     static const char *const repositories[] = {APP, APP, APP, "prod/app"};
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     for (size_t i = 0; i < COUNT(repositories); i++) {
         const struct digest image = fixture_image(&fixture, repositories[i], "image", "v1");
@@ -172,14 +168,13 @@ static void test_history__is_forgotten_in_steps_and_only_under_the_prefix(void *
     fixture_end(&fixture);
 }
 
-static void test_events__report_tags_except_those_of_attachments_and_caches(void **state)
+static void test_events__report_tags_except_those_of_attachments_and_caches(void **)
 {
     static const struct {
         const char *repository, *tag;
         uint64_t events;
     } rows[] = {{APP, "v1", 1}, {APP, "sha256-0.sig", 0}, {"cache/app", "layers", 0}};
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     MUST(command_cache_put, ADMIN, text_of("cache/*"), 1000000);
     for (size_t i = 0; i < COUNT(rows); i++) {
@@ -211,12 +206,11 @@ static uint64_t earliest_rank(void)
 }
 
 /* Otherwise a retention rule would take a tag that was just pushed for an old one. */
-static void test_rank__of_an_imported_tag_is_its_date_until_it_is_pushed_again(void **state)
+static void test_rank__of_an_imported_tag_is_its_date_until_it_is_pushed_again(void **)
 {
     struct manifest_put put = fixture_put_of(APP, "image");
     const struct bytes tag = text_of("v1");
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     put.tags = &tag;
     put.n_tags = 1;
@@ -243,12 +237,11 @@ static size_t count_expiries(void)
     return n;
 }
 
-static void test_expiry__is_set_for_each_listed_tag_of_the_image(void **state)
+static void test_expiry__is_set_for_each_listed_tag_of_the_image(void **)
 {
     const struct bytes tags[] = {text_of("other"), text_of("a"), text_of("b")};
     struct digest image;
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     (void)fixture_image(&fixture, APP, "another image", "other");
     (void)fixture_image(&fixture, APP, "image", "a");
@@ -280,9 +273,8 @@ static void encode_expiry(struct buffer *out, const struct command_id *id, const
     }
 }
 
-static void test_expiry__keeps_its_limits(void **state)
+static void test_expiry__keeps_its_limits(void **)
 {
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     (void)fixture_image(&fixture, APP, "image", "v1");
     MUST(encode_expiry, "v1", TAG_EXPIRE_MAX, LIFETIME_MAX_MS);

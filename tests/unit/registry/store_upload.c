@@ -53,11 +53,10 @@ static int fixture_teardown(void **state)
     return 0;
 }
 
-static void done_cb(struct upload *upload, void *data, enum error status, const struct reason *why)
+static void done_cb(struct upload *, void *data, enum error status, const struct reason *why)
 {
     struct fixture *fixture = data;
 
-    (void)upload;
     fixture->status = status;
     fixture->why = *why;
     fixture->is_done = true;

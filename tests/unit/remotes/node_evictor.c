@@ -67,9 +67,8 @@ static void cache_images(void)
     }
 }
 
-static void tick(struct periodic *job)
+static void tick(struct periodic *)
 {
-    (void)job;
     evictor_tick(remotes.evictor);
 }
 
@@ -125,7 +124,7 @@ static bool ask(const char *layer, uint64_t size)
 
 /* --- room for layers -------------------------------------------------------------------------- */
 
-static void test_wish__evicts_what_the_layer_needs(void **state)
+static void test_wish__evicts_what_the_layer_needs(void **)
 {
     static const struct {
         const char *name, *members;
@@ -147,7 +146,6 @@ static void test_wish__evicts_what_the_layer_needs(void **state)
         {"more than half of this disk's part", "---", ENOUGH, {.size = 334, .copies = 1}, 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct room_wish wish = rows[i].wish;
 
@@ -161,9 +159,8 @@ static void test_wish__evicts_what_the_layer_needs(void **state)
     }
 }
 
-static void test_wish__counts_each_layer_once(void **state)
+static void test_wish__counts_each_layer_once(void **)
 {
-    (void)state;
     begin("---");
     assert_true(ask("one", 200));
     assert_true(ask("two", 300));
@@ -173,9 +170,8 @@ static void test_wish__counts_each_layer_once(void **state)
     end();
 }
 
-static void test_wish__waits_until_the_freed_space_shows(void **state)
+static void test_wish__waits_until_the_freed_space_shows(void **)
 {
-    (void)state;
     begin("---");
     assert_true(ask("one", 200));
     assert_int_equal(evicted_after(REMOTES_TICK_MS), 2);
@@ -191,9 +187,8 @@ static void test_wish__waits_until_the_freed_space_shows(void **state)
     end();
 }
 
-static void test_wish__the_size_of_the_cache_is_counted_only_now_and_then(void **state)
+static void test_wish__the_size_of_the_cache_is_counted_only_now_and_then(void **)
 {
-    (void)state;
     begin("---");
     assert_false(ask("one", 1001));
     (void)cache_one(&scripted.fixture, repository_of(0), "new", NULL);
@@ -205,9 +200,8 @@ static void test_wish__the_size_of_the_cache_is_counted_only_now_and_then(void *
     end();
 }
 
-static void test_wish__waits_for_the_last_proposal(void **state)
+static void test_wish__waits_for_the_last_proposal(void **)
 {
-    (void)state;
     begin("---");
     assert_true(ask("one", 200));
     scripted_pass(2 * HERE_MS);
@@ -220,7 +214,7 @@ static void test_wish__waits_for_the_last_proposal(void **state)
 
 /* --- the leader's rounds ---------------------------------------------------------------------- */
 
-static void test_disks__the_leader_evicts_for_the_fullest_one_of_its_site(void **state)
+static void test_disks__the_leader_evicts_for_the_fullest_one_of_its_site(void **)
 {
     static const struct {
         const char *name;
@@ -238,7 +232,6 @@ static void test_disks__the_leader_evicts_for_the_fullest_one_of_its_site(void *
         {"a follower", false, {200, 300}, 0, 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         begin("---S");
         scripted_log.status.role = rows[i].leads ? ROLE_LEADER : ROLE_FOLLOWER;
@@ -257,9 +250,8 @@ static void test_disks__the_leader_evicts_for_the_fullest_one_of_its_site(void *
     }
 }
 
-static void test_disks__are_not_checked_at_every_tick(void **state)
+static void test_disks__are_not_checked_at_every_tick(void **)
 {
-    (void)state;
     begin("---");
     scripted_log.status.role = ROLE_LEADER;
     assert_int_equal(evicted_after(REMOTES_TICK_MS), 0);
@@ -269,9 +261,8 @@ static void test_disks__are_not_checked_at_every_tick(void **state)
     end();
 }
 
-static void test_round__does_not_evict_again_for_the_same_full_disk(void **state)
+static void test_round__does_not_evict_again_for_the_same_full_disk(void **)
 {
-    (void)state;
     begin("---");
     scripted_log.status.role = ROLE_LEADER;
     assert_int_equal(evicted_after(ROUND_MS - 2 * ROOM_MS), 0);
@@ -281,7 +272,7 @@ static void test_round__does_not_evict_again_for_the_same_full_disk(void **state
     end();
 }
 
-static void test_round__the_leader_applies_the_limits_of_a_remote(void **state)
+static void test_round__the_leader_applies_the_limits_of_a_remote(void **)
 {
     static const struct {
         const char *keep;
@@ -295,7 +286,6 @@ static void test_round__the_leader_applies_the_limits_of_a_remote(void **state)
         {"\"unused_ms\": 1000", true, IMAGES_N / 2},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         char settings[128];
 

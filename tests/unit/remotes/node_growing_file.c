@@ -155,12 +155,11 @@ static void test_growing_file__complete_content_cannot_fail(void **state)
 
 /* --- answers ---------------------------------------------------------------------------------- */
 
-static void test_answer__goes_to_another_member(void **state)
+static void test_answer__goes_to_another_member(void **)
 {
     struct remote_answer *answer = remote_answer_make(), *copy;
     struct buffer bytes;
 
-    (void)state;
     digest_of(DIGEST_SHA256, BYTES_LITERAL("a manifest"), &answer->digest);
     answer->size = 10;
     answer->fresh_for_ms = 60000;
@@ -189,14 +188,13 @@ static void test_answer__goes_to_another_member(void **state)
     buffer_release(&bytes);
 }
 
-static void test_answer__refusals_and_nonsense(void **state)
+static void test_answer__refusals_and_nonsense(void **)
 {
     struct remote_answer *answer =
         remote_answer_fail(ERROR_UNAVAILABLE, &(struct reason){"hub: down"}, 30);
     struct remote_answer *copy;
     struct buffer bytes;
 
-    (void)state;
     buffer_init(&bytes, 4096);
     remote_answer_write(&bytes, answer, 0);
     assert_int_equal(remote_answer_read(buffer_view(&bytes), &copy), OK);
@@ -213,11 +211,10 @@ static void test_answer__refusals_and_nonsense(void **state)
     remote_answer_release(answer);
 }
 
-static void test_lookup__names(void **state)
+static void test_lookup__names(void **)
 {
     enum remote_lookup kind;
 
-    (void)state;
     for (unsigned i = REMOTE_ASK_TAG; i <= REMOTE_ASK_BLOB; i++) {
         const char *name = remote_lookup_name((enum remote_lookup)i);
 
@@ -238,12 +235,11 @@ static struct digest numbered(unsigned number)
     return digest;
 }
 
-static void test_wrong__one_more_try_from_the_start(void **state)
+static void test_wrong__one_more_try_from_the_start(void **)
 {
     struct wrong_digests wrong = {};
     struct digest digest = numbered(0), other = numbered(1);
 
-    (void)state;
     assert_true(wrong_allows(&wrong, &digest, 500, 1000));
     wrong_note(&wrong, &digest, 1000);
     assert_false(wrong_allows(&wrong, &digest, 500, 1001)); /* A good end to a bad beginning. */
@@ -256,11 +252,10 @@ static void test_wrong__one_more_try_from_the_start(void **state)
     assert_true(wrong_allows(&wrong, &digest, 0, 2001 + WRONG_MS));
 }
 
-static void test_wrong__the_oldest_is_forgotten(void **state)
+static void test_wrong__the_oldest_is_forgotten(void **)
 {
     struct wrong_digests wrong = {};
 
-    (void)state;
     for (unsigned i = 0; i <= WRONG_MAX; i++) {
         struct digest digest = numbered(i);
 

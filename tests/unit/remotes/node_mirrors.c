@@ -48,14 +48,13 @@ static void expect_tags(const char *rules, const char *list, const char *expecte
     mirror_settings_release(&settings);
 }
 
-static void test_tags__by_pattern_and_version(void **state)
+static void test_tags__by_pattern_and_version(void **)
 {
     static const char list[] =
         "[\"1.10.0\",\"1.9.1\",\"1.9.1-rc.1\",\"2.0\",\"latest\",\"no tag\",\"sha-1f2e3d\","
         "\"sha256-0000000000000000000000000000000000000000000000000000000000000000.sig\","
         "\"v1.2.3\"]";
 
-    (void)state;
     expect_tags("{}", list, "1.10.0 1.9.1 1.9.1-rc.1 2.0 latest sha-1f2e3d v1.2.3");
     expect_tags("{\"match\":[\"1.*\",\"latest\"]}", list, "1.10.0 1.9.1 1.9.1-rc.1 latest");
     expect_tags("{\"match\":[\"#.#.#\"]}", list, "1.10.0 1.9.1");
@@ -70,21 +69,19 @@ static void test_tags__by_pattern_and_version(void **state)
 
 #define ZEROS "sha256-0000000000000000000000000000000000000000000000000000000000000000"
 
-static void test_tags__of_receipts_are_all_chosen(void **state)
+static void test_tags__of_receipts_are_all_chosen(void **)
 {
-    (void)state;
     expect_tags("{\"newest\":3}", "[\"" ZEROS ".att\"]", ZEROS ".att");
     expect_tags("{}", "[\"" ZEROS ".att\",\"" ZEROS ".sig\"]", "");
     expect_tags("{}", "[\"" ZEROS ".att\",\"1.0\"]", "1.0");
 }
 
-static void test_tags__variants_and_pre_releases(void **state)
+static void test_tags__variants_and_pre_releases(void **)
 {
     static const char list[] =
         "[\"16.6\",\"16.6-alpine\",\"16.6-bookworm\",\"17.2\",\"17.2-alpine\",\"17.2-bookworm\","
         "\"18.0-rc.1\",\"18.0-rc.1-alpine\",\"4815162\",\"9.6\",\"9.6-alpine\",\"alpine\"]";
 
-    (void)state;
     expect_tags("{\"newest\":2}", list, "17.2 16.6");
     expect_tags("{\"match\":[\"*-alpine\"],\"newest\":2}", list, "17.2-alpine 16.6-alpine");
     expect_tags("{\"match\":[\"#.#\",\"*-alpine\",\"*-rc.#\"],\"newest\":1}", list,
@@ -95,14 +92,13 @@ static void test_tags__variants_and_pre_releases(void **state)
                 "v1.31.0-k3s1 v1.30.2-k3s1");
 }
 
-static void test_repositories__the_namespace_of_all_patterns(void **state)
+static void test_repositories__the_namespace_of_all_patterns(void **)
 {
     static const char *const rows[][3] = {
         {"a/b/**", "other/named", "a/b"}, {"a/b/*", "a/b/c/*", "a/b"}, {"a/b/*", "a/bc/*", "a"},
         {"a/b*/c", "a/b*/d", "a"},        {"a/**", "ab/**", ""},       {"*/a", "a/*", ""}};
     char namespace[REMOTE_TEXT_MAX + 1];
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct mirror_settings settings = {.repositories = {{rows[i][0], rows[i][1]}, 2}};
 
@@ -110,7 +106,7 @@ static void test_repositories__the_namespace_of_all_patterns(void **state)
     }
 }
 
-static void test_repositories__what_is_left_out_is_named(void **state)
+static void test_repositories__what_is_left_out_is_named(void **)
 {
     const struct mirror_settings settings = {.remote = BYTES_LITERAL("up"),
                                              .repositories = {{"team/**", "web/*"}, 2}};
@@ -124,7 +120,6 @@ static void test_repositories__what_is_left_out_is_named(void **state)
     };
     struct remote_settings remote;
 
-    (void)state;
     remote_settings_default(&remote);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         json_t *list = json_loads(cases[i].list, 0, NULL);
@@ -142,13 +137,12 @@ static void test_repositories__what_is_left_out_is_named(void **state)
     }
 }
 
-static void test_tags__more_than_a_mirror_can_have(void **state)
+static void test_tags__more_than_a_mirror_can_have(void **)
 {
     const struct mirror_settings settings = {.newest = 0};
     json_t *tags = json_array();
     struct tag_choice choice;
 
-    (void)state;
     for (unsigned i = 0; i <= MIRROR_TAGS_MAX; i++) {
         json_array_append_new(tags, json_sprintf("t%u", i));
     }
@@ -160,7 +154,7 @@ static void test_tags__more_than_a_mirror_can_have(void **state)
 
 /* --- platforms -------------------------------------------------------------------------------- */
 
-static void test_platforms__of_an_index(void **state)
+static void test_platforms__of_an_index(void **)
 {
     static const struct remote_names two = {{"linux/amd64", "linux/arm/v7"}, 2};
     static const char index[] =
@@ -178,7 +172,6 @@ static void test_platforms__of_an_index(void **state)
     static const bool expected[] = {true, true, false, false, true, false, true};
     json_t *manifests = json_loads(index, 0, NULL);
 
-    (void)state;
     assert_int_equal(json_array_size(manifests), sizeof expected / sizeof expected[0]);
     for (size_t i = 0; i < json_array_size(manifests); i++) {
         assert_int_equal(platform_is_wanted(&two, manifests, i), expected[i]);
@@ -186,13 +179,12 @@ static void test_platforms__of_an_index(void **state)
     json_decref(manifests);
 }
 
-static void test_platforms__in_another_spelling(void **state)
+static void test_platforms__in_another_spelling(void **)
 {
     static const struct remote_names one = {{"linux/arm64/v8"}, 1};
     json_t *manifests =
         json_pack("[{s:{s:s, s:s}}]", "platform", "os", "linux", "architecture", "arm64");
 
-    (void)state;
     assert_true(platform_is_wanted(&one, manifests, 0));
     json_decref(manifests);
 }
@@ -201,14 +193,13 @@ static void test_platforms__in_another_spelling(void **state)
 
 #define HOUR_MS (3600ull * 1000)
 
-static void test_syncs__come_when_they_are_due(void **state)
+static void test_syncs__come_when_they_are_due(void **)
 {
     const struct mirror_settings settings = {.every_ms = 6 * HOUR_MS};
     struct mirrored record = {.repository = BYTES_LITERAL("hub/web")};
     struct mirror_state mirror = {.asked_ms = 0};
     uint64_t begin_ms = 100 * HOUR_MS;
 
-    (void)state;
     assert_int_equal(next_sync_ms(&settings, &mirror, &record), 0);
     record.synced_ms = begin_ms;
     assert_in_range(next_sync_ms(&settings, &mirror, &record), begin_ms + 5 * HOUR_MS,
@@ -220,12 +211,11 @@ static void test_syncs__come_when_they_are_due(void **state)
     assert_int_equal(next_sync_ms(&settings, &mirror, &record), 0);
 }
 
-static void test_syncs__ask_for_attachments_once_an_hour(void **state)
+static void test_syncs__ask_for_attachments_once_an_hour(void **)
 {
     struct mirrored record = {.whole_ms = 0};
     struct mirror_state mirror = {.asked_ms = 0};
 
-    (void)state;
     assert_true(next_sync_is_whole(&mirror, &record, HOUR_MS));
     record.whole_ms = HOUR_MS;
     assert_false(next_sync_is_whole(&mirror, &record, 2 * HOUR_MS - 1));
@@ -256,7 +246,7 @@ static void write_receipt(const char *type, struct buffer *out)
     json_decref(envelope);
 }
 
-static void test_receipt__says_what_was_signed(void **state)
+static void test_receipt__says_what_was_signed(void **)
 {
     struct digest images[2];
     struct read_receipt receipt;
@@ -264,7 +254,6 @@ static void test_receipt__says_what_was_signed(void **state)
     char digest[DIGEST_TEXT_MAX];
     struct buffer text;
 
-    (void)state;
     buffer_init(&text, 8192);
     write_receipt("urn:caisson:promotion:v1", &text);
     assert_int_equal(receipt_read(buffer_view(&text), &receipt, &why), OK);
@@ -277,13 +266,12 @@ static void test_receipt__says_what_was_signed(void **state)
     buffer_release(&text);
 }
 
-static void test_receipt__no_byte_can_be_changed(void **state)
+static void test_receipt__no_byte_can_be_changed(void **)
 {
     struct read_receipt receipt;
     struct buffer text;
     struct reason why;
 
-    (void)state;
     buffer_init(&text, 8192);
     write_receipt("urn:caisson:promotion:v1", &text);
     for (size_t i = 0; i < text.size; i++) {

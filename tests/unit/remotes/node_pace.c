@@ -17,7 +17,7 @@ static enum pace_verdict run(struct pace *pace, uint64_t *now_ms, uint64_t rate,
     return pace_judge(pace, *now_ms, left, wanted);
 }
 
-static void test_pace__verdicts(void **state)
+static void test_pace__verdicts(void **)
 {
     /* The verdicts are '.' to go on, 'c' to change, and 'x' to give up. */
     static const struct {
@@ -37,7 +37,6 @@ static void test_pace__verdicts(void **state)
         {PACE_SAME_SOURCE, 1000, {100, 99}, ".c"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         char verdicts[STEPS + 1] = "";
         struct pace pace = {};
@@ -51,11 +50,10 @@ static void test_pace__verdicts(void **state)
     }
 }
 
-static void test_pace__waiting_is_not_crawling(void **state)
+static void test_pace__waiting_is_not_crawling(void **)
 {
     struct pace pace = {};
 
-    (void)state;
     assert_int_equal(pace_judge(&pace, 60000, MUCH, PACE_SAME_SOURCE), PACE_GO_ON);
     pace_count(&pace, 60000, 1);
     pace_interrupt(&pace, 119000);
@@ -65,21 +63,19 @@ static void test_pace__waiting_is_not_crawling(void **state)
     assert_int_equal(pace_judge(&pace, 180000, MUCH, PACE_SAME_SOURCE), PACE_CHANGE);
 }
 
-static void test_pace__silence_ends_a_connection_once(void **state)
+static void test_pace__silence_ends_a_connection_once(void **)
 {
     struct pace pace = {};
     uint64_t now_ms = 1;
 
-    (void)state;
     assert_int_equal(run(&pace, &now_ms, 9000 * KIB, MUCH, PACE_SAME_SOURCE), PACE_GO_ON);
     assert_int_equal(pace_judge(&pace, PACE_SILENT_MS, MUCH, PACE_SAME_SOURCE), PACE_GO_ON);
     assert_int_equal(pace_judge(&pace, PACE_SILENT_MS + 1, MUCH, PACE_SAME_SOURCE), PACE_CHANGE);
     assert_int_equal(pace_judge(&pace, 100000, MUCH, PACE_SAME_SOURCE), PACE_GO_ON);
 }
 
-static void test_pace__congestion(void **state)
+static void test_pace__congestion(void **)
 {
-    (void)state;
     assert_true(pace_is_congested(59, 125 * KIB));
     assert_true(pace_is_congested(1, 4 * KIB));
     assert_false(pace_is_congested(59, 4 * KIB - 1)); /* The link is dead. */

@@ -51,12 +51,11 @@ static void wait_for_half(void)
     }
 }
 
-static void test_blob__one_download_for_all_clients(void **state)
+static void test_blob__one_download_for_all_clients(void **)
 {
     static struct client clients[CLIENTS * NODES];
     struct image image;
 
-    (void)state;
     image_put(&image, "1", LAYER_SIZE);
     expect_manifest(0, TAG_TARGET, &image);
     fake_stop_at(LAYER_SIZE / 2); /* So that all of them come while it is under way. */
@@ -81,13 +80,12 @@ static void test_blob__one_download_for_all_clients(void **state)
 }
 
 /* Bytes that are here leave although the rest has not come. */
-static void test_blob__ranges_of_what_is_here(void **state)
+static void test_blob__ranges_of_what_is_here(void **)
 {
     struct client client;
     struct answer answer;
     struct image image;
 
-    (void)state;
     image_put(&image, "1", LAYER_SIZE);
     expect_manifest(0, TAG_TARGET, &image);
     fake_stop_at(LAYER_SIZE / 2);
@@ -102,12 +100,11 @@ static void test_blob__ranges_of_what_is_here(void **state)
     free(image.data);
 }
 
-static void test_blob__wrong_content_is_never_complete(void **state)
+static void test_blob__wrong_content_is_never_complete(void **)
 {
     struct client clients[NODES];
     struct image image;
 
-    (void)state;
     image_put(&image, "1", LAYER_SIZE);
     expect_manifest(0, TAG_TARGET, &image);
     fake_set_mood(false, false, 1);
@@ -128,12 +125,11 @@ static void test_blob__wrong_content_is_never_complete(void **state)
 }
 
 /* A small one is tried again before its client hears of it. */
-static void test_blob__small_wrong_content_is_tried_again(void **state)
+static void test_blob__small_wrong_content_is_tried_again(void **)
 {
     struct client client;
     struct image image;
 
-    (void)state;
     image_put(&image, "1", 5000);
     expect_manifest(0, TAG_TARGET, &image);
     fake_set_mood(false, false, 1);
@@ -143,14 +139,13 @@ static void test_blob__small_wrong_content_is_tried_again(void **state)
 }
 
 /* A registry that sends more than the manifest says is left, whether it says so or not. */
-static void test_blob__more_than_there_can_be(void **state)
+static void test_blob__more_than_there_can_be(void **)
 {
     char layer[DIGEST_TEXT_MAX];
     struct bytes content;
     struct client client;
     struct image image;
 
-    (void)state;
     image_put(&image, "1", LAYER_SIZE);
     expect_manifest(0, TAG_TARGET, &image);
     digest_text(image.layer, layer);
@@ -188,14 +183,13 @@ static unsigned node_of(uint64_t member)
     return NODES;
 }
 
-static void test_blob__others_go_on_when_the_fetcher_dies(void **state)
+static void test_blob__others_go_on_when_the_fetcher_dies(void **)
 {
     struct client clients[2];
     uint64_t ids[MEMBERS_MAX];
     struct image image;
     unsigned fetcher;
 
-    (void)state;
     image_put(&image, "1", LAYER_SIZE);
     expect_manifest(0, TAG_TARGET, &image);
     members_of(image.layer, ids);
@@ -217,14 +211,13 @@ static void test_blob__others_go_on_when_the_fetcher_dies(void **state)
 }
 
 /* The fetcher dies before the log knows its copy, and no client asks again. */
-static void test_blob__is_stored_by_a_member_that_has_the_only_copy(void **state)
+static void test_blob__is_stored_by_a_member_that_has_the_only_copy(void **)
 {
     uint64_t ids[MEMBERS_MAX];
     struct client client;
     struct image image;
     unsigned last;
 
-    (void)state;
     image_put(&image, "1", LAYER_SIZE);
     members_of(image.layer, ids);
     last = node_of(ids[NODES - 1]);
@@ -265,14 +258,13 @@ static void mark_as_down(unsigned node, uint64_t member)
 }
 
 /* Another one downloads what would be its part. */
-static void test_blob__a_node_that_returns_asks_the_others_first(void **state)
+static void test_blob__a_node_that_returns_asks_the_others_first(void **)
 {
     struct remotes_status status = {.fetches = 0};
     struct client clients[2];
     uint64_t ids[MEMBERS_MAX];
     struct image image;
 
-    (void)state;
     image_put(&image, "1", LAYER_SIZE);
     expect_manifest(0, TAG_TARGET, &image);
     members_of(image.layer, ids);
@@ -294,14 +286,13 @@ static void test_blob__a_node_that_returns_asks_the_others_first(void **state)
     free(image.data);
 }
 
-static void test_blob__passes_through_a_full_disk(void **state)
+static void test_blob__passes_through_a_full_disk(void **)
 {
     static const size_t size = 8u * 1024 * 1024; /* Several windows. */
     struct client client;
     struct answer answer;
     struct image image;
 
-    (void)state;
     image_put(&image, "1", size);
     expect_manifest(0, TAG_TARGET, &image);
     client_start(&client, 0, image.layer_target);
@@ -317,12 +308,11 @@ static void test_blob__passes_through_a_full_disk(void **state)
 }
 
 /* Before the log knows, too. */
-static void test_blob__is_fetched_again_when_all_copies_are_lost(void **state)
+static void test_blob__is_fetched_again_when_all_copies_are_lost(void **)
 {
     struct client clients[NODES];
     struct image image;
 
-    (void)state;
     image_put(&image, "1", LAYER_SIZE);
     expect_manifest(0, TAG_TARGET, &image);
     client_start(&clients[0], 0, image.layer_target);
@@ -350,7 +340,7 @@ static void restart_with_mark(struct test_node *node, uint64_t mark)
     node_start(node, internal);
 }
 
-static void test_blob__repair_leaves_room_for_uploads(void **state)
+static void test_blob__repair_leaves_room_for_uploads(void **)
 {
     struct blob_store_space space;
     struct test_node *node = cluster.nodes;
@@ -358,7 +348,6 @@ static void test_blob__repair_leaves_room_for_uploads(void **state)
     struct digest digest;
     struct image image;
 
-    (void)state;
     image_put(&image, "1", LAYER_SIZE);
     digest_of(DIGEST_SHA256, image.layer, &digest);
     expect_manifest(0, TAG_TARGET, &image);
@@ -381,12 +370,11 @@ static void test_blob__repair_leaves_room_for_uploads(void **state)
 }
 
 /* A client may have the manifest from elsewhere: the registry says how large the blob is. */
-static void test_blob__without_its_manifest(void **state)
+static void test_blob__without_its_manifest(void **)
 {
     struct client client;
     struct image image;
 
-    (void)state;
     image_put(&image, "1", LAYER_SIZE);
     for (unsigned i = 0; i < 2; i++) {
         client_start(&client, i, image.layer_target);
@@ -404,13 +392,12 @@ static void test_blob__without_its_manifest(void **state)
 }
 
 /* What others pushed is not for whoever can name its digest. */
-static void test_blob__a_digest_is_no_right(void **state)
+static void test_blob__a_digest_is_no_right(void **)
 {
     char layer[DIGEST_TEXT_MAX];
     struct client client;
     struct image image;
 
-    (void)state;
     image_put(&image, "1", 5000);
     push_blob(0, "private/shop", image.layer);
     digest_text(image.layer, layer);

@@ -25,7 +25,7 @@ static enum error read_body(struct catalog_fixture *fixture, const char *name, c
     return error;
 }
 
-static void test_remote_body__understands_people(void **state)
+static void test_remote_body__understands_people(void **)
 {
     static const struct {
         const char *name, *body, *stored; /* A part of what is kept. */
@@ -51,7 +51,6 @@ static void test_remote_body__understands_people(void **state)
     };
     struct catalog_fixture fixture;
 
-    (void)state;
     remote_fixture_init(&fixture);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct reason why = {""};
@@ -66,7 +65,7 @@ static void test_remote_body__understands_people(void **state)
     fixture_release(&fixture);
 }
 
-static void test_remote_body__says_what_is_wrong(void **state)
+static void test_remote_body__says_what_is_wrong(void **)
 {
     static const struct {
         const char *body, *sentence;
@@ -91,7 +90,6 @@ static void test_remote_body__says_what_is_wrong(void **state)
     };
     struct catalog_fixture fixture;
 
-    (void)state;
     remote_fixture_init(&fixture);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct reason why = {""};
@@ -107,7 +105,7 @@ static void test_remote_body__says_what_is_wrong(void **state)
 }
 
 /* What is shown can be put back, and then is the same. */
-static void test_remote_body__comes_back_as_it_went(void **state)
+static void test_remote_body__comes_back_as_it_went(void **)
 {
     static const char body[] =
         "{\"upstream\": \"https://a.example\", \"fresh\": \"90s\", \"credentials\": \"a\", "
@@ -119,7 +117,6 @@ static void test_remote_body__comes_back_as_it_went(void **state)
     struct remote_record remote = {.name = BYTES_LITERAL("x")};
     json_t *object;
 
-    (void)state;
     remote_fixture_init(&fixture);
     assert_int_equal(read_body(&fixture, "x", body, &stored, &why), OK);
     remote.settings = buffer_view(&stored);
@@ -138,7 +135,7 @@ static void test_remote_body__comes_back_as_it_went(void **state)
 }
 
 /* Whoever sets another upstream says which login it gets. */
-static void test_remote_body__a_login_stays_with_its_registry(void **state)
+static void test_remote_body__a_login_stays_with_its_registry(void **)
 {
     static const struct {
         const char *body;
@@ -152,7 +149,6 @@ static void test_remote_body__a_login_stays_with_its_registry(void **state)
     };
     struct catalog_fixture fixture;
 
-    (void)state;
     remote_fixture_init(&fixture);
     assert_int_equal(
         put_remote(&fixture, "x", "{\"upstream\": \"https://a.example\", \"credentials\": \"a\"}"),

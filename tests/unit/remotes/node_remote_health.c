@@ -42,9 +42,8 @@ static void check(const char *a, const char *b, const char *expected)
 
 #define REFUSED "{\"hub\": {\"up\": false, \"trouble\": \"401 for the login\", \"age_ms\": 2000}}"
 
-static void test_health__trouble_of_any_node_shows(void **state)
+static void test_health__trouble_of_any_node_shows(void **)
 {
-    (void)state;
     check("{}", REFUSED, "{\"up\": false, \"trouble\": \"401 for the login\"}");
     check(REFUSED, "{}", "{\"up\": false, \"trouble\": \"401 for the login\"}");
     check(REFUSED, "{\"ghcr\": {\"up\": true, \"trouble\": \"\", \"age_ms\": 1}}",
@@ -53,7 +52,7 @@ static void test_health__trouble_of_any_node_shows(void **state)
 }
 
 /* Whichever node had the success, and whichever is asked. */
-static void test_health__a_later_success_ends_it(void **state)
+static void test_health__a_later_success_ends_it(void **)
 {
     static const char later[] =
         "{\"hub\": {\"up\": true, \"trouble\": \"\", \"age_ms\": 1000, \"good_age_ms\": 1000, "
@@ -65,7 +64,6 @@ static void test_health__a_later_success_ends_it(void **state)
     static const char bad[] = "{\"up\": false, \"trouble\": \"401 for the login\", "
                               "\"answered\": \"2027-01-15T07:59:57.000Z\"}";
 
-    (void)state;
     check(REFUSED, later, good);
     check(later, REFUSED, good);
     check(REFUSED, earlier, bad);
@@ -80,7 +78,7 @@ static void test_health__a_later_success_ends_it(void **state)
     "\", \"ok\": false, \"trouble\": \"no route\"}]}"
 #define DOWN "{\"up\": false, \"trouble\": \"no route\"}"
 
-static void test_health__one_nodes_trouble_is_not_the_upstreams(void **state)
+static void test_health__one_nodes_trouble_is_not_the_upstreams(void **)
 {
     static const char *const rows[][3] = {
         {CUT_OFF("2000"), WELL("1000"), NAMED("a")},
@@ -92,19 +90,17 @@ static void test_health__one_nodes_trouble_is_not_the_upstreams(void **state)
         {CUT_OFF("3000"), REFUSED, "{\"up\": false, \"trouble\": \"401 for the login\"}"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         check(rows[i][0], rows[i][1], rows[i][2]);
     }
 }
 
 /* A member of another version may send such reports. */
-static void test_health__what_makes_no_sense_is_nothing(void **state)
+static void test_health__what_makes_no_sense_is_nothing(void **)
 {
     static const char *const odd[] = {"[1, 2]", "{\"hub\": 7}", "{\"hub\": {}}",
                                       "{\"hub\": {\"age_ms\": \"soon\", \"good_age_ms\": null}}"};
 
-    (void)state;
     for (size_t i = 0; i < sizeof odd / sizeof odd[0]; i++) {
         check("{}", odd[i], "{}");
         check(REFUSED, odd[i], "{\"up\": false, \"trouble\": \"401 for the login\"}");

@@ -79,7 +79,7 @@ static void stop(void)
     fixture_release(&fixture);
 }
 
-static void test_remote_name__routes_get_the_whole_one(void **state)
+static void test_remote_name__routes_get_the_whole_one(void **)
 {
     static const struct {
         const char *target, *expected;
@@ -98,7 +98,6 @@ static void test_remote_name__routes_get_the_whole_one(void **state)
         {"/mirror/hub/v2/grafana/loki/tags/list?ns=quay.io", "hub/grafana/loki,grafana/loki,open,"},
     };
 
-    (void)state;
     start(true);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         assert_string_equal(ask("GET", cases[i].target, ""), cases[i].expected);
@@ -106,7 +105,7 @@ static void test_remote_name__routes_get_the_whole_one(void **state)
     stop();
 }
 
-static void test_remote_name__unknown_mirrors_are_not_found(void **state)
+static void test_remote_name__unknown_mirrors_are_not_found(void **)
 {
     static const char *const targets[] = {
         "/mirror/v2/library/nginx/tags/list",
@@ -116,7 +115,6 @@ static void test_remote_name__unknown_mirrors_are_not_found(void **state)
         "/mirror/v2/library/nginx/tags?ns=docker.io",
     };
 
-    (void)state;
     start(true);
     for (size_t i = 0; i < sizeof targets / sizeof targets[0]; i++) {
         assert_int_equal(strncmp(ask("GET", targets[i], ""), "404 ", 4), 0);
@@ -124,9 +122,8 @@ static void test_remote_name__unknown_mirrors_are_not_found(void **state)
     stop();
 }
 
-static void test_remote_name__settings_count_at_once(void **state)
+static void test_remote_name__settings_count_at_once(void **)
 {
-    (void)state;
     start(true);
     assert_string_equal(ask("GET", "/mirror/v2/a/b/tags/list?ns=docker.io", ""),
                         "hub/a/b,a/b,open,&ns=docker.io");
@@ -141,9 +138,8 @@ static void test_remote_name__settings_count_at_once(void **state)
     stop();
 }
 
-static void test_remote_name__nobody_writes(void **state)
+static void test_remote_name__nobody_writes(void **)
 {
-    (void)state;
     start(true);
     assert_int_equal(strncmp(ask("PUT", "/v2/hub/nginx/manifests/1", ""), "403 ", 4), 0);
     assert_non_null(strstr(buffer_string(&answer), "remote hub"));
@@ -152,12 +148,11 @@ static void test_remote_name__nobody_writes(void **state)
     stop();
 }
 
-static void test_remote_name__an_old_name_leads_to_the_new_one(void **state)
+static void test_remote_name__an_old_name_leads_to_the_new_one(void **)
 {
     struct buffer command;
     struct command_id id;
 
-    (void)state;
     start(true);
     fixture_set_level(&fixture, LEVEL_6);
     (void)fixture_image(&fixture, "dev/old", "one", "1");
@@ -176,12 +171,11 @@ static void test_remote_name__an_old_name_leads_to_the_new_one(void **state)
 }
 
 /* Docker would answer a challenge with its login at Docker Hub. */
-static void test_remote_name__a_mirror_asks_for_no_login(void **state)
+static void test_remote_name__a_mirror_asks_for_no_login(void **)
 {
     static const char *const logins[] = {"", "Authorization: Basic c29tZTpib2R5\r\n",
                                          "Authorization: Bearer abc\r\n"};
 
-    (void)state;
     start(false);
     for (size_t i = 0; i < sizeof logins / sizeof logins[0]; i++) {
         assert_int_equal(

@@ -14,13 +14,12 @@
 
 /* --- tags and manifests ----------------------------------------------------------------------- */
 
-static void test_tag__is_asked_once_for_all_nodes(void **state)
+static void test_tag__is_asked_once_for_all_nodes(void **)
 {
     struct image image;
     struct tag_record tag;
     struct catalog_txn txn;
 
-    (void)state;
     image_put(&image, "1", 1000);
     for (unsigned i = 0; i < 3 * NODES; i++) {
         expect_tag(i % NODES, &image, true);
@@ -38,11 +37,10 @@ static void test_tag__is_asked_once_for_all_nodes(void **state)
     free(image.data);
 }
 
-static void test_tag__moves_when_it_is_not_believed_any_more(void **state)
+static void test_tag__moves_when_it_is_not_believed_any_more(void **)
 {
     struct image old, new;
 
-    (void)state;
     put_hub(FRESH_MS, REMOTE_FOR_EVER);
     image_put(&old, "1", 1000);
     expect_manifest(0, TAG_TARGET, &old);
@@ -63,20 +61,18 @@ static void test_tag__moves_when_it_is_not_believed_any_more(void **state)
     free(new.data);
 }
 
-static void answer_soon(void *data)
+static void answer_soon(void *)
 {
-    (void)data;
     usleep(500 * 1000);
     fake_set_mood(false, false, 0);
 }
 
-static void test_tag__cached_one_outlives_its_registry(void **state)
+static void test_tag__cached_one_outlives_its_registry(void **)
 {
     struct image image;
     uint64_t begun_ms;
     uv_thread_t thread;
 
-    (void)state;
     put_hub(FRESH_MS, REMOTE_FOR_EVER);
     image_put(&image, "1", 1000);
     expect_manifest(0, TAG_TARGET, &image);
@@ -99,11 +95,10 @@ static void test_tag__cached_one_outlives_its_registry(void **state)
     free(image.data);
 }
 
-static void test_tag__unknown_only_if_the_registry_says_so(void **state)
+static void test_tag__unknown_only_if_the_registry_says_so(void **)
 {
     const char *target = "/cached/" WEB "/manifests/2";
 
-    (void)state;
     fake_set_mood(true, false, 0);
     for (unsigned i = 0; i < NODES; i++) {
         assert_int_equal(ask_status(i, "HEAD", target, NULL, BYTES_NONE), 503);
@@ -117,13 +112,12 @@ static void test_tag__unknown_only_if_the_registry_says_so(void **state)
     assert_int_equal(ask_status(0, "GET", "/cached/other/web/manifests/1", NULL, BYTES_NONE), 404);
 }
 
-static void test_tag__stays_for_a_while_when_it_is_deleted(void **state)
+static void test_tag__stays_for_a_while_when_it_is_deleted(void **)
 {
     struct image image;
     struct catalog_txn txn;
     uint64_t gone_ms = 0;
 
-    (void)state;
     put_hub(FRESH_MS, REMOTE_FOR_EVER);
     image_put(&image, "1", 1000);
     expect_manifest(0, TAG_TARGET, &image);
@@ -140,12 +134,11 @@ static void test_tag__stays_for_a_while_when_it_is_deleted(void **state)
     free(image.data);
 }
 
-static void test_offline__asks_nothing(void **state)
+static void test_offline__asks_nothing(void **)
 {
     struct remote_settings settings;
     struct image image;
 
-    (void)state;
     image_put(&image, "1", 1000);
     expect_manifest(0, TAG_TARGET, &image);
     remote_settings_default(&settings);
@@ -163,12 +156,11 @@ static void test_offline__asks_nothing(void **state)
     free(image.data);
 }
 
-static void test_manifest__is_served_without_a_quorum(void **state)
+static void test_manifest__is_served_without_a_quorum(void **)
 {
     struct image image;
     struct answer answer;
 
-    (void)state;
     image_put(&image, "1", 1000);
     set_quorum(false);
     expect_manifest(0, TAG_TARGET, &image);
@@ -192,12 +184,11 @@ static void expect_body(unsigned node, const char *target, const char *body)
     buffer_release(&answer.body);
 }
 
-static void test_lists__are_never_empty_because_of_a_failure(void **state)
+static void test_lists__are_never_empty_because_of_a_failure(void **)
 {
     char target[300];
     struct image image;
 
-    (void)state;
     image_put(&image, "1", 1000);
     fake_put("library/web", "10", IMAGE_TYPE, bytes_of_string(image.manifest));
     fake_put("library/web", "0.9", IMAGE_TYPE, bytes_of_string(image.manifest));
@@ -225,7 +216,7 @@ static uint64_t last_pull(const struct digest *digest)
     return pulled_ms;
 }
 
-static void test_uses__the_log_learns_of_pulls_and_evicts_the_rest(void **state)
+static void test_uses__the_log_learns_of_pulls_and_evicts_the_rest(void **)
 {
     struct manifest_record manifest;
     struct catalog_txn txn;
@@ -234,7 +225,6 @@ static void test_uses__the_log_learns_of_pulls_and_evicts_the_rest(void **state)
     uint64_t first_ms;
     enum error error = OK;
 
-    (void)state;
     image_put(&image, "1", 5000);
     digest_of(DIGEST_SHA256, bytes_of_string(image.manifest), &digest);
     expect_manifest(0, TAG_TARGET, &image);

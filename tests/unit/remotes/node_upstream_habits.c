@@ -202,7 +202,7 @@ static void test_scope__what_the_challenge_names_is_added(void **state)
                                "GET /token?scope=repository%3aapp%3apull%2cmetadata_read\n");
 }
 
-static void test_scope__never_one_that_writes(void **state)
+static void test_scope__never_one_that_writes(void **)
 {
     static const char *const rows[][2] = {
         {"Bearer scope=\"repository:a/b:push,pull,*,delete\"", "repository:a/b:pull"},
@@ -211,7 +211,6 @@ static void test_scope__never_one_that_writes(void **state)
         {"Bearer scope=\"repository:a\"", ""},
         {"Basic scope=\"repository:a:pull\"", ""}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct challenge found = {};
 
@@ -334,7 +333,7 @@ static void join_tag(void *data, struct bytes tag)
     buffer_print(data, BYTES_FMT " ", BYTES_ARG(tag));
 }
 
-static void test_tag_page__the_same_in_pieces_of_any_size(void **state)
+static void test_tag_page__the_same_in_pieces_of_any_size(void **)
 {
     static const struct {
         const char *page, *tags; /* tags NULL: it is no page. */
@@ -350,7 +349,6 @@ static void test_tag_page__the_same_in_pieces_of_any_size(void **state)
         {"<html>{\"tags\":[]}", NULL},
         {"", NULL}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct bytes text = bytes_of_string(rows[i].page);
 
@@ -373,7 +371,7 @@ static void test_tag_page__the_same_in_pieces_of_any_size(void **state)
 
 /* --- URLs ------------------------------------------------------------------------------------- */
 
-static void test_location__the_api_below_a_path(void **state)
+static void test_location__the_api_below_a_path(void **)
 {
     static const char *const rows[][3] = {
         {"http://h:1", "http://h:1", ""},
@@ -384,7 +382,6 @@ static void test_location__the_api_below_a_path(void **state)
         {"http://h/any/path/v2/", "http://h/any/path", ""},
         {"http://h/v2", "http://h", ""}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct location_parts parts = location_split(rows[i][0]);
 

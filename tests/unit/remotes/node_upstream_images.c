@@ -70,9 +70,8 @@ static void read_item(const char *name, json_t *item, struct buffer *out)
     buffer_append_string(out, reading.is_broken ? "!" : "");
 }
 
-static void test_items__as_the_products_write_them(void **state)
+static void test_items__as_the_products_write_them(void **)
 {
-    (void)state;
     for (size_t i = 0; i < N_ITEMS; i++) {
         json_t *item = json_loads(items[i].item, 0, NULL);
         struct buffer got;
@@ -87,11 +86,10 @@ static void test_items__as_the_products_write_them(void **state)
 }
 
 /* Each API reads the items of all, with one byte changed. */
-static void test_items__only_whole_digests_are_visited(void **state)
+static void test_items__only_whole_digests_are_visited(void **)
 {
     uint32_t number = 1;
 
-    (void)state;
     for (size_t round = 0; round < ROUNDS; round++) {
         char text[512];
         size_t size = strlen(items[round % N_ITEMS].item);
@@ -132,9 +130,8 @@ static void check_paths(const char *url, const char *realm, const char *name, co
     buffer_release(&all);
 }
 
-static void test_paths__follow_the_token_service(void **state)
+static void test_paths__follow_the_token_service(void **)
 {
-    (void)state;
     check_paths("https://h", "https://h/service/token", "a/b/c",
                 "/api/v2.0/projects/a/repositories/b%252Fc/artifacts ");
     check_paths("https://h", "https://h/oauth2/token", "a/b?", "/acr/v1/a/b%3F/_manifests ");

@@ -69,7 +69,7 @@ static void stop(void)
     assert_int_equal(uv_loop_close(&the.loop), 0);
 }
 
-static void test_ask__a_refusal_is_neither_absence_nor_an_outage(void **state)
+static void test_ask__a_refusal_is_neither_absence_nor_an_outage(void **)
 {
     static const struct small_reply replies[] = {
         {"GET /v2/shut/", NULL, "401 Unauthorized", NULL, 0},
@@ -88,7 +88,6 @@ static void test_ask__a_refusal_is_neither_absence_nor_an_outage(void **state)
                 {"a?b", "cannot be a name", ERROR_INVALID},
                 {"limit", "429", ERROR_UNAVAILABLE}};
 
-    (void)state;
     start(replies, NULL);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct upstream_ask ask = {.kind = UPSTREAM_TAGS, .repository = rows[i].repository};
@@ -103,7 +102,7 @@ static void test_ask__a_refusal_is_neither_absence_nor_an_outage(void **state)
 }
 
 /* Or an import would leave them out without a word. */
-static void test_ask__lists_have_names_that_are_not_valid_here(void **state)
+static void test_ask__lists_have_names_that_are_not_valid_here(void **)
 {
     static const struct small_reply replies[] = {
         {"GET /v2/_catalog", NULL, "200 OK", "{\"repositories\":[\"team/App\",\"other\"]}", 0},
@@ -114,7 +113,6 @@ static void test_ask__lists_have_names_that_are_not_valid_here(void **state)
         const char *name;
     } rows[] = {{UPSTREAM_REPOSITORIES, "team/App"}, {UPSTREAM_TAGS, "1+b"}};
 
-    (void)state;
     start(replies, NULL);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         const struct upstream_ask ask = {.kind = rows[i].kind, .repository = "team"};
@@ -136,7 +134,7 @@ static bool count_item(void *data, json_t *item)
 }
 
 /* The same server stands for another host, by another name. */
-static void test_login__does_not_follow_a_page_or_a_token_to_another_host(void **state)
+static void test_login__does_not_follow_a_page_or_a_token_to_another_host(void **)
 {
     static const struct small_reply replies[] = {
         {"GET /list?page=2", "Host: 127.0.0.1", "200 OK", "[2]", 0},
@@ -150,7 +148,6 @@ static void test_login__does_not_follow_a_page_or_a_token_to_another_host(void *
     struct reader_answer answer;
     unsigned n = 0;
 
-    (void)state;
     start(replies, "me");
     assert_int_equal(reader_pages(the.reader, &list, count_item, &n, NULL), OK);
     assert_int_equal(n, 2);
@@ -159,7 +156,7 @@ static void test_login__does_not_follow_a_page_or_a_token_to_another_host(void *
     stop();
 }
 
-static void test_blob__in_order_from_any_offset(void **state)
+static void test_blob__in_order_from_any_offset(void **)
 {
     char *content = memory_zero(LARGE + 1), piece[1000];
     const struct small_reply replies[] = {{"GET /v2/a/blobs/", NULL, "200 OK", content, 0}, {}};
@@ -167,7 +164,6 @@ static void test_blob__in_order_from_any_offset(void **state)
     struct reader_blob *blob;
     size_t at = ask.offset, n;
 
-    (void)state;
     for (size_t i = 0; i < LARGE; i++) {
         content[i] = (char)('!' + i % 89);
     }

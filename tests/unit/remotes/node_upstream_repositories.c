@@ -202,7 +202,7 @@ static void test_cancel__ends_the_request_for_a_page(void **state)
 
 /* --- pages ------------------------------------------------------------------------------------ */
 
-static void test_page__all_forms(void **state)
+static void test_page__all_forms(void **)
 {
     static const struct {
         struct page_form form;
@@ -229,7 +229,6 @@ static void test_page__all_forms(void **state)
         {{.is_single = true}, "", "/l?b", "{}", 1, ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct buffer next;
         json_t *items;
@@ -248,11 +247,10 @@ static void test_page__all_forms(void **state)
 }
 
 /* Wherever the number stands, it counts up, and the other parameters stay. */
-static void test_page__numbers_count_up(void **state)
+static void test_page__numbers_count_up(void **)
 {
     char url[64] = "http://h/l?a=page&page=1&xpage=7", wanted[64];
 
-    (void)state;
     for (unsigned n = 2; n < 1200; n++) {
         struct buffer next;
         json_t *items;

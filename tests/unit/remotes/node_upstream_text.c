@@ -39,7 +39,7 @@ static struct challenge challenge_of(const char *header)
     return challenge;
 }
 
-static void test_challenge__what_registries_write(void **state)
+static void test_challenge__what_registries_write(void **)
 {
     static const struct {
         const char *header, *realm, *service;
@@ -64,7 +64,6 @@ static void test_challenge__what_registries_write(void **state)
         {"", "", "", false},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct challenge challenge = challenge_of(rows[i].header);
 
@@ -75,11 +74,10 @@ static void test_challenge__what_registries_write(void **state)
     }
 }
 
-static void test_challenge__the_first_of_several_headers_counts(void **state)
+static void test_challenge__the_first_of_several_headers_counts(void **)
 {
     struct challenge challenge = challenge_of("Bearer realm=\"https://a.example/\",service=a");
 
-    (void)state;
     challenge_read(BYTES_LITERAL("Bearer realm=\"https://b.example/\",service=b"), &challenge);
     challenge_read(BYTES_LITERAL("Basic realm=c"), &challenge);
     assert_string_equal(challenge.realm, "https://a.example/");
@@ -87,22 +85,20 @@ static void test_challenge__the_first_of_several_headers_counts(void **state)
     assert_true(challenge.has_basic);
 }
 
-static void test_challenge__a_realm_that_does_not_fit_is_none(void **state)
+static void test_challenge__a_realm_that_does_not_fit_is_none(void **)
 {
     char header[2000];
 
-    (void)state;
     snprintf(header, sizeof header, "Bearer realm=\"https://%0*d\"", 1500, 1);
     assert_false(challenge_of(header).has_bearer);
 }
 
 /* However it is written, the same challenge comes out. */
-static void test_challenge__any_order_and_any_quotes(void **state)
+static void test_challenge__any_order_and_any_quotes(void **)
 {
     static const char *const blanks[] = {"", " ", "\t", "  "};
     uint32_t seed = 1;
 
-    (void)state;
     for (int i = 0; i < ROUNDS; i++) {
         const char *quote = below(&seed, 2) == 0 ? "\"" : "";
         const char *a = blanks[below(&seed, 4)], *b = blanks[below(&seed, 4)];
@@ -151,12 +147,11 @@ static size_t make_junk(uint32_t *seed, char *out, size_t size)
     return n;
 }
 
-static void test_any_bytes__every_parser_ends_within_its_text(void **state)
+static void test_any_bytes__every_parser_ends_within_its_text(void **)
 {
     uint32_t seed = 7;
     char text[256], line[REPLY_LINE_MAX];
 
-    (void)state;
     for (int i = 0; i < ROUNDS; i++) {
         struct bytes junk = bytes_of(text, make_junk(&seed, text, sizeof text));
         struct challenge challenge = {};
@@ -183,7 +178,7 @@ static void test_any_bytes__every_parser_ends_within_its_text(void **state)
 
 /* --- links ------------------------------------------------------------------------------------ */
 
-static void test_link__the_next_page(void **state)
+static void test_link__the_next_page(void **)
 {
     static const struct {
         const char *header, *next;
@@ -201,7 +196,6 @@ static void test_link__the_next_page(void **state)
         {"", ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct bytes next = link_next(bytes_of_string(rows[i].header));
 
@@ -211,7 +205,7 @@ static void test_link__the_next_page(void **state)
 
 /* --- pauses ----------------------------------------------------------------------------------- */
 
-static void test_retry_after__seconds_and_times(void **state)
+static void test_retry_after__seconds_and_times(void **)
 {
     static const struct {
         const char *value;
@@ -232,7 +226,6 @@ static void test_retry_after__seconds_and_times(void **state)
     };
     uint64_t now;
 
-    (void)state;
     assert_int_equal(clock_parse(BYTES_LITERAL("2026-12-24T06:00:00Z"), &now), OK);
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         uint64_t wait = 12345;
@@ -243,11 +236,10 @@ static void test_retry_after__seconds_and_times(void **state)
     }
 }
 
-static void test_content_range__where_it_begins(void **state)
+static void test_content_range__where_it_begins(void **)
 {
     struct content_range range;
 
-    (void)state;
     assert_true(content_range_read("bytes 100-199/5000", &range));
     assert_int_equal(range.first, 100);
     assert_int_equal(range.size, 5000);
@@ -275,7 +267,7 @@ static enum error follow(const char *from, const char *location, char *out, size
     return error;
 }
 
-static void test_location__where_a_redirect_leads(void **state)
+static void test_location__where_a_redirect_leads(void **)
 {
     static const char from[] = "https://registry.example/v2/app/blobs/x?a=b";
     static const struct {
@@ -293,7 +285,6 @@ static void test_location__where_a_redirect_leads(void **state)
     };
     char url[600];
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         enum error error = follow(from, rows[i].location, url, sizeof url);
 
@@ -305,9 +296,8 @@ static void test_location__where_a_redirect_leads(void **state)
     assert_int_equal(follow("http://a.example/", "https://b.example/", url, sizeof url), OK);
 }
 
-static void test_location__a_login_stays_at_its_origin(void **state)
+static void test_location__a_login_stays_at_its_origin(void **)
 {
-    (void)state;
     assert_true(location_is_same_origin("https://a.example/x", "https://A.example:443/y?z"));
     assert_false(location_is_same_origin("https://a.example/", "http://a.example/"));
     assert_false(location_is_same_origin("https://a.example/", "https://a.example:444/"));
@@ -316,13 +306,12 @@ static void test_location__a_login_stays_at_its_origin(void **state)
     assert_false(location_is_same_origin("https://a.example/", ""));
 }
 
-static void test_location__pages_stay_at_the_host(void **state)
+static void test_location__pages_stay_at_the_host(void **)
 {
     static const char from[] = "http://10.0.0.1:5000/v2/app/tags/list?n=2";
     struct buffer url;
     struct reason why;
 
-    (void)state;
     buffer_init(&url, LOCATION_MAX);
     assert_int_equal(
         location_page(from, BYTES_LITERAL("https://inner.example/v2/app/tags/list?last=b&n=2"),
@@ -335,9 +324,8 @@ static void test_location__pages_stay_at_the_host(void **state)
     buffer_release(&url);
 }
 
-static void test_location__lists_of_hosts(void **state)
+static void test_location__lists_of_hosts(void **)
 {
-    (void)state;
     assert_true(location_is_listed("https://auth.docker.io/token", "gitlab.com auth.docker.io"));
     assert_true(location_is_listed("https://cdn01.quay.io/x", ".quay.io"));
     assert_false(location_is_listed("https://quay.io/x", ".quay.io"));
@@ -350,7 +338,7 @@ static void test_location__lists_of_hosts(void **state)
 
 /* --- presets ---------------------------------------------------------------------------------- */
 
-static void test_presets__known_by_their_hosts(void **state)
+static void test_presets__known_by_their_hosts(void **)
 {
     static const struct {
         const char *url, *preset;
@@ -364,7 +352,6 @@ static void test_presets__known_by_their_hosts(void **state)
         {"https://registry.example:5000", "generic"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         assert_string_equal(preset_of_url(rows[i].url)->name, rows[i].preset);
     }
@@ -379,7 +366,7 @@ static void test_presets__known_by_their_hosts(void **state)
 
 /* --- replies ---------------------------------------------------------------------------------- */
 
-static void test_reply__one_line_for_people(void **state)
+static void test_reply__one_line_for_people(void **)
 {
     static const struct {
         const char *body, *line;
@@ -402,7 +389,6 @@ static void test_reply__one_line_for_people(void **state)
     };
     char line[REPLY_LINE_MAX], text[500];
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         reply_line(bytes_of_string(rows[i].body), line);
         assert_string_equal(line, rows[i].line);

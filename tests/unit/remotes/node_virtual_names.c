@@ -81,7 +81,7 @@ static void stop(void)
     fixture_release(&fixture);
 }
 
-static void test_virtual_name__pulls_reach_the_owner(void **state)
+static void test_virtual_name__pulls_reach_the_owner(void **)
 {
     static const struct {
         const char *target, *expected;
@@ -94,7 +94,6 @@ static void test_virtual_name__pulls_reach_the_owner(void **state)
         {"/v2/all/tags/list", "all,all,none"},
     };
 
-    (void)state;
     start("apps,base,hub", "apps");
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         assert_string_equal(ask("GET", cases[i].target), cases[i].expected);
@@ -102,9 +101,8 @@ static void test_virtual_name__pulls_reach_the_owner(void **state)
     stop();
 }
 
-static void test_virtual_name__what_two_remotes_may_have_is_open(void **state)
+static void test_virtual_name__what_two_remotes_may_have_is_open(void **)
 {
-    (void)state;
     start("apps,hub,quay", NULL);
     assert_string_equal(ask("GET", "/v2/all/a/b/tags/list"), "hub/a/b,all/a/b,open");
     assert_int_equal(settle_name(&fixture, "a/b", "quay", true), OK);
@@ -114,9 +112,8 @@ static void test_virtual_name__what_two_remotes_may_have_is_open(void **state)
     stop();
 }
 
-static void test_virtual_name__pushes_reach_one_member(void **state)
+static void test_virtual_name__pushes_reach_one_member(void **)
 {
-    (void)state;
     start("apps,base,hub", "apps");
     assert_string_equal(ask("PUT", "/v2/all/new/manifests/1"), "apps/new,all/new,settled");
     assert_string_equal(ask("PUT", "/v2/all/shop/manifests/1"), "apps/shop,all/shop,settled");
@@ -136,7 +133,7 @@ static void keep_name(void *data, struct bytes name)
 }
 
 /* A token that is made before the first push has to do for all of it. */
-static void test_virtual_name__tokens_name_all_that_may_answer(void **state)
+static void test_virtual_name__tokens_name_all_that_may_answer(void **)
 {
     static const struct {
         const char *name, *expected;
@@ -149,7 +146,6 @@ static void test_virtual_name__tokens_name_all_that_may_answer(void **state)
     struct catalog_txn txn;
     struct buffer names;
 
-    (void)state;
     start("apps,base,hub", "apps");
     buffer_init(&names, 1024);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -175,12 +171,11 @@ static enum error check_meanings(const struct buffer *list)
     return error;
 }
 
-static void test_virtual_name__a_write_needs_the_meaning_that_it_began_with(void **state)
+static void test_virtual_name__a_write_needs_the_meaning_that_it_began_with(void **)
 {
     struct name_resolution resolution = {.repository = "apps/new"};
     struct buffer list;
 
-    (void)state;
     start("apps,base", "apps");
     buffer_init(&list, 1024);
     name_resolution_pack(&list, text_of("all/new"), true, &resolution);
@@ -213,12 +208,11 @@ static void *push_later(void *data)
     return NULL;
 }
 
-static void test_virtual_name__a_shared_view_does_not_change(void **state)
+static void test_virtual_name__a_shared_view_does_not_change(void **)
 {
     enum error error = ERROR_INVALID;
     pthread_t writer;
 
-    (void)state;
     start("apps,base", "apps");
     shared_view_begin(fixture.catalog);
     assert_int_equal(pthread_create(&writer, NULL, push_later, &error), 0);

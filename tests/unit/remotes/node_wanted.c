@@ -29,12 +29,11 @@ static int64_t count_of(const json_t *list, const char *tag, const char *user)
     return 0;
 }
 
-static void test_wanted__a_pull_counts_once(void **state)
+static void test_wanted__a_pull_counts_once(void **)
 {
     struct wanted *wanted = wanted_open();
     json_t *list;
 
-    (void)state;
     want(wanted, "hub/a", "1", "alice", 1000);
     want(wanted, "hub/a", "1", "alice", 1001);
     want(wanted, "hub/a", "1", "alice", 1000 + WANTED_AGAIN_MS);
@@ -48,13 +47,12 @@ static void test_wanted__a_pull_counts_once(void **state)
     wanted_close(wanted);
 }
 
-static void test_wanted__the_oldest_make_room(void **state)
+static void test_wanted__the_oldest_make_room(void **)
 {
     struct wanted *wanted = wanted_open();
     json_t *list;
     char tag[16];
 
-    (void)state;
     want(wanted, "hub/a", "0", "bob", 1);
     for (unsigned i = 0; i < WANTED_MAX; i++) {
         snprintf(tag, sizeof tag, "%u", i);
@@ -70,12 +68,11 @@ static void test_wanted__the_oldest_make_room(void **state)
     wanted_close(wanted);
 }
 
-static void test_wanted_merge__adds_up_what_nodes_counted(void **state)
+static void test_wanted_merge__adds_up_what_nodes_counted(void **)
 {
     struct wanted *here = wanted_open(), *there = wanted_open();
     json_t *list, *others;
 
-    (void)state;
     want(here, "hub/a", "1", "alice", 1000);
     want(there, "hub/a", "1", "alice", 2000);
     want(there, "hub/a", "2", "alice", 2000);

@@ -103,11 +103,10 @@ static json_t *holds_of(struct catalog_fixture *site)
     return json_pack("{s:o}", "holds", holds);
 }
 
-static void test_follow__only_what_came_from_there_is_blocked_everywhere(void **state)
+static void test_follow__only_what_came_from_there_is_blocked_everywhere(void **)
 {
     struct catalog_fixture site;
 
-    (void)state;
     site_init(&site);
     assert_int_equal(follow(&site, listing("one")), OK);
     assert_true(is_blocked(&site, WEB, "one"));
@@ -120,12 +119,11 @@ static void test_follow__only_what_came_from_there_is_blocked_everywhere(void **
     fixture_end(&site);
 }
 
-static void test_follow__a_team_blocks_only_copies_of_its_repositories(void **state)
+static void test_follow__a_team_blocks_only_copies_of_its_repositories(void **)
 {
     struct hold hold = quarantine_of("one");
     struct catalog_fixture site;
 
-    (void)state;
     site_init(&site);
     (void)cache_one(&site, WEB, "one", "1");
     hold.is_of_team = true;
@@ -149,13 +147,12 @@ static enum error put_numbered(struct catalog_fixture *site, struct hold hold, u
     return fixture_apply(site, &command);
 }
 
-static void test_team_holds__need_their_level_and_leave_room(void **state)
+static void test_team_holds__need_their_level_and_leave_room(void **)
 {
     struct hold hold = quarantine_of("one");
     struct catalog_fixture site;
     char actor[16];
 
-    (void)state;
     site_init(&site);
     hold.is_of_team = true;
     assert_int_equal(put_numbered(&site, hold, 0), ERROR_INVALID);
@@ -174,13 +171,12 @@ static void test_team_holds__need_their_level_and_leave_room(void **state)
     fixture_end(&site);
 }
 
-static void test_follow__platforms_of_an_index_that_never_came(void **state)
+static void test_follow__platforms_of_an_index_that_never_came(void **)
 {
     const struct digest platform = digest_of_text("one");
     json_t *answer = listing("index");
     struct catalog_fixture site;
 
-    (void)state;
     site_init(&site);
     (void)cache_one(&site, WEB, "one", "1");
     json_object_set_new(json_array_get(json_object_get(answer, "holds"), 0), "platforms",
@@ -192,7 +188,7 @@ static void test_follow__platforms_of_an_index_that_never_came(void **state)
     fixture_end(&site);
 }
 
-static void test_follow__old_and_malformed_lists_lift_nothing(void **state)
+static void test_follow__old_and_malformed_lists_lift_nothing(void **)
 {
     static const char *const malformed[] = {"[]",
                                             "{}",
@@ -203,7 +199,6 @@ static void test_follow__old_and_malformed_lists_lift_nothing(void **state)
                                             "{\"holds\": [], \"hidden\": [{\"fingerprint\": 1}]}"};
     struct catalog_fixture site;
 
-    (void)state;
     site_init(&site);
     assert_int_equal(follow(&site, listing("one")), OK);
     assert_int_equal(follow_at(&site, json_pack("{s:[]}", "holds"), site.time_ms - 1), OK);
@@ -214,12 +209,11 @@ static void test_follow__old_and_malformed_lists_lift_nothing(void **state)
     fixture_end(&site);
 }
 
-static void test_follow__hidden_quarantines_count_for_known_digests(void **state)
+static void test_follow__hidden_quarantines_count_for_known_digests(void **)
 {
     const struct hold listed = quarantine_of("one"), layer = quarantine_of("layer of two");
     struct catalog_fixture site;
 
-    (void)state;
     site_init(&site);
     (void)cache_one(&site, WEB, "two", "2");
     assert_int_equal(follow(&site, listing("one")), OK);
@@ -230,14 +224,13 @@ static void test_follow__hidden_quarantines_count_for_known_digests(void **state
     fixture_end(&site);
 }
 
-static void test_follow__sites_that_follow_each_other_let_it_end(void **state)
+static void test_follow__sites_that_follow_each_other_let_it_end(void **)
 {
     const struct hold hold = quarantine_of("one");
     struct buffer command = fixture_command();
     struct catalog_fixture first, second;
     struct command_id id;
 
-    (void)state;
     site_init(&first);
     site_init(&second);
     id = fixture_id(&first);
@@ -259,13 +252,12 @@ static void test_follow__sites_that_follow_each_other_let_it_end(void **state)
     fixture_end(&second);
 }
 
-static void test_follow__room_is_left_for_own_holds(void **state)
+static void test_follow__room_is_left_for_own_holds(void **)
 {
     json_t *holds = json_array();
     struct catalog_fixture site;
     char name[16];
 
-    (void)state;
     site_init(&site);
     for (unsigned i = 0; i < HOLDS_MAX; i++) {
         struct hold hold;
@@ -282,11 +274,10 @@ static void test_follow__room_is_left_for_own_holds(void **state)
 
 /* The followed site sets and lifts quarantines, and sometimes becomes another cluster that has lost
  * some of them. Its answers may also be incomplete, or come from a node that names no cluster. */
-static void test_follow__only_a_lift_in_the_same_history_ends_a_quarantine(void **state)
+static void test_follow__only_a_lift_in_the_same_history_ends_a_quarantine(void **)
 {
     static const char *const images[] = {"a", "b", "c", "d"};
 
-    (void)state;
     for (unsigned seed = 1; seed <= 20; seed++) {
         unsigned random = seed, cluster = 1, is_there = 0, copied_from[4] = {};
         struct catalog_fixture site;
@@ -329,13 +320,12 @@ static void test_follow__only_a_lift_in_the_same_history_ends_a_quarantine(void 
 }
 
 /* This site knows the platforms of an index that it has, and needs no list of them. */
-static void test_follow__platforms_of_an_index_that_is_here_are_not_taken_on_trust(void **state)
+static void test_follow__platforms_of_an_index_that_is_here_are_not_taken_on_trust(void **)
 {
     const struct digest other = digest_of_text("other");
     json_t *answer = listing("one");
     struct catalog_fixture site;
 
-    (void)state;
     site_init(&site);
     (void)cache_one(&site, WEB, "one", "1");
     json_object_set_new(json_array_get(json_object_get(answer, "holds"), 0), "platforms",
@@ -346,11 +336,10 @@ static void test_follow__platforms_of_an_index_that_is_here_are_not_taken_on_tru
     fixture_end(&site);
 }
 
-static void test_follow__a_quarantine_passes_through_two_sites_and_no_more(void **state)
+static void test_follow__a_quarantine_passes_through_two_sites_and_no_more(void **)
 {
     struct catalog_fixture sites[3];
 
-    (void)state;
     for (size_t i = 0; i < 3; i++) {
         site_init(&sites[i]);
         assert_int_equal(follow(&sites[i], i == 0 ? listing("one") : holds_of(&sites[i - 1])), OK);
@@ -362,12 +351,11 @@ static void test_follow__a_quarantine_passes_through_two_sites_and_no_more(void 
 }
 
 /* Older members cannot tell from which cluster a hold came. */
-static void test_follow__below_level_9_a_new_history_ends_a_quarantine(void **state)
+static void test_follow__below_level_9_a_new_history_ends_a_quarantine(void **)
 {
     json_t *answer = listing("one");
     struct catalog_fixture site;
 
-    (void)state;
     site_init(&site);
     fixture_set_level(&site, LEVEL_8);
     json_object_set_new(answer, "cluster", json_string("first"));
@@ -378,12 +366,11 @@ static void test_follow__below_level_9_a_new_history_ends_a_quarantine(void **st
     fixture_end(&site);
 }
 
-static void test_follow__a_pattern_that_does_not_fit_covers_the_whole_remote(void **state)
+static void test_follow__a_pattern_that_does_not_fit_covers_the_whole_remote(void **)
 {
     const size_t longest = NAME_MAX_SIZE - strlen("hub/");
     char pattern[NAME_MAX_SIZE];
 
-    (void)state;
     memset(pattern, 'a', sizeof pattern);
     for (size_t size = longest; size <= longest + 1; size++) {
         struct hold hold = quarantine_of("one");
@@ -399,7 +386,7 @@ static void test_follow__a_pattern_that_does_not_fit_covers_the_whole_remote(voi
     }
 }
 
-static void test_follow__each_quarantine_keeps_its_mode_and_freezes_stay_behind(void **state)
+static void test_follow__each_quarantine_keeps_its_mode_and_freezes_stay_behind(void **)
 {
     const struct hold freeze = {.id = text_of("01234567890123456789012345"),
                                 .kind = HOLD_FREEZE,
@@ -409,7 +396,6 @@ static void test_follow__each_quarantine_keeps_its_mode_and_freezes_stay_behind(
     struct catalog_fixture site;
     json_t *here;
 
-    (void)state;
     site_init(&site);
     mild.blocks_pull = false;
     assert_int_equal(follow(&site, json_pack("{s:[o, o, o]}", "holds", view_hold(NULL, &freeze),

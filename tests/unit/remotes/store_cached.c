@@ -65,7 +65,7 @@ static void assert_tag(struct catalog_fixture *fixture, const char *tag, const c
 }
 
 /* An index comes with the one platform that was pulled, and the rest may come later. */
-static void test_cached__references_may_be_missing(void **state)
+static void test_cached__references_may_be_missing(void **)
 {
     const struct cached_parts image = {
         .manifest = "amd64", .layers = {"base", "app"}, .here = {"base"}};
@@ -75,7 +75,6 @@ static void test_cached__references_may_be_missing(void **state)
         .manifest = "amd64", .layers = {"base", "app"}, .here = {"app"}};
     struct catalog_fixture fixture;
 
-    (void)state;
     remote_fixture_init(&fixture);
     assert_int_equal(cache_parts(&fixture, WEB, &image), OK);
     assert_int_equal(cache_parts(&fixture, WEB, &index), OK);
@@ -88,7 +87,7 @@ static void test_cached__references_may_be_missing(void **state)
 }
 
 /* The remote is the author of what it brings, whoever proposed or asked. */
-static void test_cached__comes_in_the_name_of_the_remote(void **state)
+static void test_cached__comes_in_the_name_of_the_remote(void **)
 {
     struct manifest_record manifest;
     struct catalog_fixture fixture;
@@ -96,7 +95,6 @@ static void test_cached__comes_in_the_name_of_the_remote(void **state)
     struct tag_record tag;
     struct digest image;
 
-    (void)state;
     remote_fixture_init(&fixture);
     image = cache_one(&fixture, WEB, "web", "1");
     catalog_read(fixture.catalog, &txn);
@@ -109,12 +107,11 @@ static void test_cached__comes_in_the_name_of_the_remote(void **state)
     fixture_end(&fixture);
 }
 
-static void test_cached__blobs_belong_to_a_manifest(void **state)
+static void test_cached__blobs_belong_to_a_manifest(void **)
 {
     const struct cached_parts stray = {.manifest = "web", .layers = {"app"}, .here = {"secret"}};
     struct catalog_fixture fixture;
 
-    (void)state;
     remote_fixture_init(&fixture);
     assert_int_equal(fixture_blob(&fixture, "dev/own", "secret"), OK);
     assert_int_equal(cache_parts(&fixture, WEB, &stray), OK);
@@ -125,7 +122,7 @@ static void test_cached__blobs_belong_to_a_manifest(void **state)
 }
 
 /* A manifest may name a blob that is private here: that gives no right to it. */
-static void test_cached__links_without_a_download_only_what_the_remote_has(void **state)
+static void test_cached__links_without_a_download_only_what_the_remote_has(void **)
 {
     const struct cached_parts names = {.manifest = "names", .layers = {"secret", "layer of web"}};
     struct cached_blob blob = {digest_of_text("secret"), strlen("secret"), NULL, 0};
@@ -133,7 +130,6 @@ static void test_cached__links_without_a_download_only_what_the_remote_has(void 
         .repository = text_of("hub/library/other"), .blobs = &blob, .n_blobs = 1};
     struct catalog_fixture fixture;
 
-    (void)state;
     remote_fixture_init(&fixture);
     (void)cache_one(&fixture, WEB, "web", "1");
     assert_int_equal(fixture_blob(&fixture, "dev/own", "secret"), OK);
@@ -146,7 +142,7 @@ static void test_cached__links_without_a_download_only_what_the_remote_has(void 
     fixture_end(&fixture);
 }
 
-static void test_cached__a_refused_entry_leaves_nothing(void **state)
+static void test_cached__a_refused_entry_leaves_nothing(void **)
 {
     const uint64_t nobody[] = {77};
     struct cached_blob blob = {digest_of_text("app"), strlen("app"), nobody, 1};
@@ -160,7 +156,6 @@ static void test_cached__a_refused_entry_leaves_nothing(void **state)
                                  .n_blobs = 1};
     struct buffer packed;
 
-    (void)state;
     remote_fixture_init(&fixture);
     made = made_of(&parts, &packed);
     made.as_of_ms = image.as_of_ms = fixture.time_ms;
@@ -170,11 +165,10 @@ static void test_cached__a_refused_entry_leaves_nothing(void **state)
     fixture_end(&fixture);
 }
 
-static void test_cached_tag__moves_to_what_is_here(void **state)
+static void test_cached_tag__moves_to_what_is_here(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     remote_fixture_init(&fixture);
     (void)cache_one(&fixture, WEB, "one", "latest");
     (void)cache_one(&fixture, WEB, "two", NULL);
@@ -208,12 +202,11 @@ static struct gone_list gone_tags(struct catalog_fixture *fixture)
     return list;
 }
 
-static void test_cached_tag__stays_while_its_upstream_lacks_it(void **state)
+static void test_cached_tag__stays_while_its_upstream_lacks_it(void **)
 {
     struct catalog_fixture fixture;
     struct digest digest;
 
-    (void)state;
     remote_fixture_init(&fixture);
     (void)cache_one(&fixture, WEB, "one", "1");
     (void)cache_one(&fixture, WEB, "two", "2");
@@ -231,13 +224,12 @@ static void test_cached_tag__stays_while_its_upstream_lacks_it(void **state)
     fixture_end(&fixture);
 }
 
-static void test_cached_tag__stands_still_while_frozen(void **state)
+static void test_cached_tag__stands_still_while_frozen(void **)
 {
     const struct cached_parts moved = {.manifest = "two", .tag = "latest"};
     const struct cached_parts new_tag = {.manifest = "two", .tag = "2"};
     struct catalog_fixture fixture;
 
-    (void)state;
     remote_fixture_init(&fixture);
     (void)cache_one(&fixture, WEB, "one", "latest");
     assert_int_equal(freeze(&fixture, true), OK);
@@ -253,7 +245,7 @@ static void test_cached_tag__stands_still_while_frozen(void **state)
     fixture_end(&fixture);
 }
 
-static void test_blocked__goes_everywhere_and_stays_out(void **state)
+static void test_blocked__goes_everywhere_and_stays_out(void **)
 {
     const struct cached_parts bad = {.manifest = "bad", .tag = "1"};
     const struct cached_parts layer = {
@@ -263,7 +255,6 @@ static void test_blocked__goes_everywhere_and_stays_out(void **state)
     struct blocked blocked;
     struct digest digest;
 
-    (void)state;
     remote_fixture_init(&fixture);
     digest = cache_one(&fixture, WEB, "bad", "1");
     (void)cache_one(&fixture, "hub/library/copy", "bad", "latest");
@@ -312,11 +303,10 @@ static void lose(struct catalog_fixture *fixture, const char *content)
 }
 
 /* What the upstream has is not lost without a copy, unless somebody pushed it, too. */
-static void test_cached__is_not_lost_without_a_copy(void **state)
+static void test_cached__is_not_lost_without_a_copy(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     remote_fixture_init(&fixture);
     (void)cache_one(&fixture, WEB, "web", "1");
     lose(&fixture, "layer of web");

@@ -26,7 +26,7 @@
 
 /* --- settings --------------------------------------------------------------------------------- */
 
-static void test_settings__survive_writing(void **state)
+static void test_settings__survive_writing(void **)
 {
     static const char all[] =
         "{\"budget\":50,\"every_ms\":3600000,\"follow\":true,\"platforms\":[\"linux/arm/v7\"],"
@@ -36,7 +36,6 @@ static void test_settings__survive_writing(void **state)
     struct buffer written;
     struct reason why = {""};
 
-    (void)state;
     assert_int_equal(mirror_settings_read(text_of(all), &settings, &why), OK);
     buffer_init(&written, 4096);
     mirror_settings_write(&written, &settings);
@@ -49,7 +48,7 @@ static void test_settings__survive_writing(void **state)
     buffer_release(&written);
 }
 
-static void test_settings__that_are_refused(void **state)
+static void test_settings__that_are_refused(void **)
 {
     static const char *const wrong[] = {
         "{}",
@@ -71,7 +70,6 @@ static void test_settings__that_are_refused(void **state)
         "{\"remote\":\"hub\",\"repositories\":[\"web\"],\"tags\":{\"latest\":5}}",
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++) {
         struct mirror_settings settings;
         struct reason why = {""};
@@ -103,14 +101,13 @@ static void expect_repositories(struct catalog_fixture *fixture, const char *exp
     assert_string_equal(text, expected);
 }
 
-static void test_put__begins_with_what_is_named(void **state)
+static void test_put__begins_with_what_is_named(void **)
 {
     struct catalog_fixture fixture;
     struct mirror_sync done = {.repository = text_of(WEB), .began_ms = 7};
     struct mirrored record;
     struct catalog_txn txn;
 
-    (void)state;
     mirror_fixture_init(&fixture);
     assert_int_equal(put_mirror(&fixture, "nightly", NAMED), OK);
     expect_repositories(&fixture, "hub/library/db hub/library/web");
@@ -128,11 +125,10 @@ static void test_put__begins_with_what_is_named(void **state)
     fixture_end(&fixture);
 }
 
-static void test_put__what_is_refused(void **state)
+static void test_put__what_is_refused(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     remote_fixture_init(&fixture);
     assert_int_equal(put_mirror(&fixture, "nightly", NAMED), ERROR_UNSUPPORTED); /* Level 5. */
     fixture_set_level(&fixture, LEVEL_6);
@@ -149,14 +145,13 @@ static void test_put__what_is_refused(void **state)
     fixture_end(&fixture);
 }
 
-static void test_delete__forgets_all_but_the_images(void **state)
+static void test_delete__forgets_all_but_the_images(void **)
 {
     struct catalog_fixture fixture;
     struct buffer command;
     struct command_id id;
     struct digest web;
 
-    (void)state;
     mirror_fixture_init(&fixture);
     web = cache_one(&fixture, WEB, "one", "1");
     assert_int_equal(put_mirror(&fixture, "nightly", PATTERN_SETTINGS), OK);
@@ -192,7 +187,7 @@ static struct mirror_progress progress_of(struct catalog_fixture *fixture)
 }
 
 /* The mirror is as old as the oldest of its repositories. */
-static void test_synced__says_how_far_the_mirror_is(void **state)
+static void test_synced__says_how_far_the_mirror_is(void **)
 {
     const struct mirrored_tag tags[] = {{text_of("1"), digest_of_text("one")},
                                         {.name = text_of("2")}};
@@ -203,7 +198,6 @@ static void test_synced__says_how_far_the_mirror_is(void **state)
     struct mirror_progress progress;
     uint64_t good_ms;
 
-    (void)state;
     mirror_fixture_init(&fixture);
     assert_int_equal(put_mirror(&fixture, "nightly", NAMED), OK);
     db.began_ms = good_ms = fixture.time_ms + 400;
@@ -244,7 +238,7 @@ static struct mirror_state state_of(struct catalog_fixture *fixture)
 }
 
 /* What failed is left for the next sync, which need not ask for all attachments again. */
-static void test_synced__at_all_attachments_with_trouble(void **state)
+static void test_synced__at_all_attachments_with_trouble(void **)
 {
     struct mirror_sync web = {.repository = text_of(WEB),
                               .began_ms = 500,
@@ -254,7 +248,6 @@ static void test_synced__at_all_attachments_with_trouble(void **state)
     struct mirrored record;
     struct catalog_txn txn;
 
-    (void)state;
     mirror_fixture_init(&fixture);
     assert_int_equal(put_mirror(&fixture, "nightly", NAMED), OK);
     assert_int_equal(record_sync(&fixture, &web), OK);
@@ -265,13 +258,12 @@ static void test_synced__at_all_attachments_with_trouble(void **state)
     fixture_end(&fixture);
 }
 
-static void test_synced__by_old_settings_only_pulls_count(void **state)
+static void test_synced__by_old_settings_only_pulls_count(void **)
 {
     struct mirror_sync web = {.repository = text_of(WEB), .pulls = 3, .trouble = text_of("down")};
     struct mirror_sync other = {.repository = text_of("hub/library/other")};
     struct catalog_fixture fixture;
 
-    (void)state;
     mirror_fixture_init(&fixture);
     assert_int_equal(put_mirror(&fixture, "nightly", NAMED), OK);
     web.revision = mirror_revision(&fixture, "nightly");
@@ -283,7 +275,7 @@ static void test_synced__by_old_settings_only_pulls_count(void **state)
     fixture_end(&fixture);
 }
 
-static void test_synced__a_list_adds_repositories(void **state)
+static void test_synced__a_list_adds_repositories(void **)
 {
     const struct bytes names[] = {text_of(WEB), text_of("hub/library/db")};
     const struct bytes foreign = text_of("hub/team/web");
@@ -291,7 +283,6 @@ static void test_synced__a_list_adds_repositories(void **state)
         .repository = text_of(MIRROR_LIST), .repositories = names, .n_repositories = 2};
     struct catalog_fixture fixture;
 
-    (void)state;
     mirror_fixture_init(&fixture);
     assert_int_equal(put_mirror(&fixture, "nightly", PATTERN_SETTINGS), OK);
     expect_repositories(&fixture, "/");
@@ -320,13 +311,12 @@ static size_t evictable(struct catalog_fixture *fixture)
     return n;
 }
 
-static void test_evict__not_what_a_mirror_names(void **state)
+static void test_evict__not_what_a_mirror_names(void **)
 {
     const struct mirrored_tag tag = {text_of("2"), digest_of_text("two")};
     struct mirror_sync web = {.repository = text_of(WEB), .tags = &tag, .n_tags = 1};
     struct catalog_fixture fixture;
 
-    (void)state;
     mirror_fixture_init(&fixture);
     (void)cache_one(&fixture, WEB, "one", "1");
     (void)cache_one(&fixture, WEB, "two", "2");
@@ -343,14 +333,13 @@ static void test_evict__not_what_a_mirror_names(void **state)
     fixture_end(&fixture);
 }
 
-static void test_budget__is_for_a_window(void **state)
+static void test_budget__is_for_a_window(void **)
 {
     const struct mirror_settings settings = {.budget = 10}, boundless = {.budget = 0};
     struct mirror_sync web = {.repository = text_of(WEB), .pulls = 4};
     struct catalog_fixture fixture;
     struct mirror_state pulls;
 
-    (void)state;
     mirror_fixture_init(&fixture);
     fixture.time_ms = 10 * MIRROR_WINDOW_MS;
     assert_int_equal(put_mirror(&fixture, "nightly", NAMED), OK);
@@ -404,7 +393,7 @@ static unsigned receipts_of(struct catalog_fixture *fixture, const char *image)
     return n;
 }
 
-static void test_receipts__the_oldest_make_room_and_all_end_with_the_remote(void **state)
+static void test_receipts__the_oldest_make_room_and_all_end_with_the_remote(void **)
 {
     static char text[RECEIPT_SIZE_MAX];
     const unsigned most = RECEIPTS_QUOTA / RECEIPT_SIZE_MAX;
@@ -412,7 +401,6 @@ static void test_receipts__the_oldest_make_room_and_all_end_with_the_remote(void
     struct catalog_fixture fixture;
     char id[16];
 
-    (void)state;
     mirror_fixture_init(&fixture);
     memset(text, 'x', sizeof text);
     for (unsigned i = 0; i < most + 2; i++) {
@@ -438,7 +426,7 @@ static void test_receipts__the_oldest_make_room_and_all_end_with_the_remote(void
     fixture_end(&fixture);
 }
 
-static void test_receipts__are_found_by_their_images(void **state)
+static void test_receipts__are_found_by_their_images(void **)
 {
     const struct digest image = digest_of_text("two"), other = digest_of_text("three");
     struct receipt receipt = {
@@ -447,7 +435,6 @@ static void test_receipts__are_found_by_their_images(void **state)
     struct catalog_txn txn;
     char text[64] = "";
 
-    (void)state;
     mirror_fixture_init(&fixture);
     for (unsigned i = 0; i < 2; i++) {
         assert_int_equal(put_receipt(&fixture, &receipt), OK);

@@ -24,11 +24,10 @@ static struct remote_settings settings_of(const char *json)
     return settings;
 }
 
-static void test_settings__have_defaults(void **state)
+static void test_settings__have_defaults(void **)
 {
     struct remote_settings settings = settings_of("{" URL "}");
 
-    (void)state;
     assert_string_equal(settings.upstream, "https://registry.test");
     assert_string_equal(settings.preset, "generic");
     assert_string_equal(settings.credentials, "");
@@ -41,7 +40,7 @@ static void test_settings__have_defaults(void **state)
     remote_settings_release(&settings);
 }
 
-static void test_settings__survive_writing(void **state)
+static void test_settings__survive_writing(void **)
 {
     static const char all[] =
         "{\"allow\":[\"library/**\"],\"auth_hosts\":[\"auth.test\"],\"copies\":1,\"credentials\":"
@@ -52,7 +51,6 @@ static void test_settings__survive_writing(void **state)
     struct remote_settings settings = settings_of(all);
     struct buffer written;
 
-    (void)state;
     buffer_init(&written, 4096);
     remote_settings_write(&written, &settings);
     assert_string_equal(buffer_string(&written), all);
@@ -60,7 +58,7 @@ static void test_settings__survive_writing(void **state)
     buffer_release(&written);
 }
 
-static void test_settings__that_are_refused(void **state)
+static void test_settings__that_are_refused(void **)
 {
     static const struct {
         const char *json, *why;
@@ -91,7 +89,6 @@ static void test_settings__that_are_refused(void **state)
         {"{" URL ", \"keep\": {\"bytes\": 0}}", "bytes must be"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct remote_settings settings;
         struct reason why = {""};
@@ -109,13 +106,12 @@ static bool allows(const struct remote_settings *settings, const char *name)
     return remote_settings_allow(settings, bytes_of_string(name));
 }
 
-static void test_settings__deny_wins_over_allow(void **state)
+static void test_settings__deny_wins_over_allow(void **)
 {
     struct remote_settings lists = settings_of("{" URL ", \"allow\": [\"library/**\", \"a/*\"], "
                                                "\"deny\": [\"library/old*\"]}");
     struct remote_settings open = settings_of("{" URL ", \"deny\": [\"bad/**\"]}");
 
-    (void)state;
     assert_true(allows(&lists, "library/nginx") && allows(&lists, "a/b"));
     assert_false(allows(&lists, "a/b/c") || allows(&lists, "other/x") ||
                  allows(&lists, "library/oldest"));
@@ -130,11 +126,10 @@ static bool serves(const struct remote_settings *settings, const char *host)
     return remote_settings_serve(settings, bytes_of_string(host));
 }
 
-static void test_settings__docker_hub_has_three_names(void **state)
+static void test_settings__docker_hub_has_three_names(void **)
 {
     struct remote_settings settings = settings_of("{" URL ", \"serves\": [\"index.docker.io\"]}");
 
-    (void)state;
     assert_true(serves(&settings, "docker.io") && serves(&settings, "registry-1.docker.io") &&
                 serves(&settings, "index.docker.io"));
     assert_false(serves(&settings, "quay.io") || serves(&settings, ""));
@@ -152,12 +147,11 @@ static void assert_whole(const struct remote_settings *settings, const char *rep
     buffer_release(&out);
 }
 
-static void test_settings__docker_hub_has_a_library(void **state)
+static void test_settings__docker_hub_has_a_library(void **)
 {
     struct remote_settings hub = settings_of("{" URL ", \"preset\": \"docker-hub\"}");
     struct remote_settings other = settings_of("{" URL "}");
 
-    (void)state;
     assert_whole(&hub, "hub/nginx", "hub/library/nginx");
     assert_whole(&hub, "hub/library/nginx", "hub/library/nginx");
     assert_whole(&hub, "hub/grafana/loki", "hub/grafana/loki");
@@ -174,7 +168,7 @@ static void *ask_elsewhere(void *data)
     return (void *)(uintptr_t)known_settings(*(struct bytes *)data, NULL);
 }
 
-static void test_known_settings__are_read_once_by_each_thread(void **state)
+static void test_known_settings__are_read_once_by_each_thread(void **)
 {
     struct bytes first = BYTES_LITERAL("{" URL ", \"rate\": 1}");
     struct bytes second = BYTES_LITERAL("{" URL ", \"rate\": 2}");
@@ -184,7 +178,6 @@ static void test_known_settings__are_read_once_by_each_thread(void **state)
     pthread_t thread;
     char text[100];
 
-    (void)state;
     assert_int_equal(known->rate, 1);
     assert_int_equal(known_settings(second, NULL)->rate, 2);
     assert_ptr_equal(known_settings(first, NULL), known);

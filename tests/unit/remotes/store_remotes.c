@@ -39,13 +39,12 @@ static enum error freeze(struct catalog_fixture *fixture, const char *name, bool
     return fixture_apply(fixture, &command);
 }
 
-static void test_remote__owns_what_stands_under_its_name(void **state)
+static void test_remote__owns_what_stands_under_its_name(void **)
 {
     struct catalog_fixture fixture;
     struct remote_record remote;
     struct catalog_txn txn;
 
-    (void)state;
     remote_fixture_init(&fixture);
     catalog_read(fixture.catalog, &txn);
     assert_true(remote_of_repository(&txn, text_of("hub/library/nginx"), &remote));
@@ -60,7 +59,7 @@ static void test_remote__owns_what_stands_under_its_name(void **state)
     fixture_end(&fixture);
 }
 
-static void test_remote__names_that_cannot_be(void **state)
+static void test_remote__names_that_cannot_be(void **)
 {
     static const char *const names[] = {"",
                                         "Hub",
@@ -72,7 +71,6 @@ static void test_remote__names_that_cannot_be(void **state)
                                          "012345678901234567890123")};
     struct catalog_fixture fixture;
 
-    (void)state;
     remote_fixture_init(&fixture);
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         assert_int_equal(put_remote(&fixture, names[i], PLAIN_SETTINGS), ERROR_INVALID);
@@ -82,12 +80,11 @@ static void test_remote__names_that_cannot_be(void **state)
     fixture_end(&fixture);
 }
 
-static void test_remote__takes_no_name_with_repositories(void **state)
+static void test_remote__takes_no_name_with_repositories(void **)
 {
     static const char *const names[] = {"old/a", "old/b", "old/c", "old/d", "old/e", "old/f"};
     struct catalog_fixture fixture;
 
-    (void)state;
     remote_fixture_init(&fixture);
     assert_int_equal(fixture_blob(&fixture, "old", "beside it"), OK);
     assert_int_equal(fixture_blob(&fixture, "older/a", "elsewhere"), OK);
@@ -103,11 +100,10 @@ static void test_remote__takes_no_name_with_repositories(void **state)
     fixture_end(&fixture);
 }
 
-static void test_remote__one_host_leads_to_one_remote(void **state)
+static void test_remote__one_host_leads_to_one_remote(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     remote_fixture_init(&fixture);
     assert_int_equal(put_remote(&fixture, "hub2",
                                 "{\"upstream\": \"https://other.test\", \"serves\": "
@@ -119,7 +115,7 @@ static void test_remote__one_host_leads_to_one_remote(void **state)
 }
 
 /* Every command with which people change repositories is refused. */
-static void test_remote__only_the_remote_writes(void **state)
+static void test_remote__only_the_remote_writes(void **)
 {
     struct catalog_fixture fixture;
     struct write_rule rule;
@@ -129,7 +125,6 @@ static void test_remote__only_the_remote_writes(void **state)
     struct command_id id;
     struct digest image;
 
-    (void)state;
     remote_fixture_init(&fixture);
     image = cache_one(&fixture, "hub/library/web", "web", "1");
     put = fixture_put_of("hub/library/web", "mine");
@@ -160,13 +155,12 @@ static void test_remote__only_the_remote_writes(void **state)
     fixture_end(&fixture);
 }
 
-static void test_remote__has_copies_of_its_own_and_waits_for_one(void **state)
+static void test_remote__has_copies_of_its_own_and_waits_for_one(void **)
 {
     struct replication_setting setting;
     struct catalog_fixture fixture;
     struct catalog_txn txn;
 
-    (void)state;
     remote_fixture_init(&fixture);
     assert_int_equal(
         put_remote(&fixture, "hub", "{\"upstream\": \"https://registry.test\", \"copies\": 1}"),
@@ -182,14 +176,13 @@ static void test_remote__has_copies_of_its_own_and_waits_for_one(void **state)
     fixture_end(&fixture);
 }
 
-static void test_remote__is_frozen_and_stays_so(void **state)
+static void test_remote__is_frozen_and_stays_so(void **)
 {
     struct catalog_fixture fixture;
     struct remote_record remote;
     struct catalog_txn txn;
     uint64_t since_ms;
 
-    (void)state;
     remote_fixture_init(&fixture);
     assert_int_equal(freeze(&fixture, "quay", true), ERROR_NOT_FOUND);
     assert_int_equal(freeze(&fixture, "hub", true), OK);
@@ -216,7 +209,7 @@ static void test_remote__is_frozen_and_stays_so(void **state)
     fixture_end(&fixture);
 }
 
-static void test_remote__is_deleted_with_all_that_it_has(void **state)
+static void test_remote__is_deleted_with_all_that_it_has(void **)
 {
     struct catalog_fixture fixture;
     struct remote_drop drop = {text_of("hub"), digest_of_text("bad"), false, text_of("")};
@@ -225,7 +218,6 @@ static void test_remote__is_deleted_with_all_that_it_has(void **state)
     struct usage usage;
     struct catalog_txn txn;
 
-    (void)state;
     remote_fixture_init(&fixture);
     (void)cache_one(&fixture, "hub/library/a", "a", "1");
     (void)cache_one(&fixture, "hub/library/b", "b", "1");
@@ -256,14 +248,13 @@ static void test_remote__is_deleted_with_all_that_it_has(void **state)
 }
 
 /* It takes several commands; meanwhile nothing comes in. */
-static void test_remote__is_deleted_in_steps(void **state)
+static void test_remote__is_deleted_in_steps(void **)
 {
     struct catalog_fixture fixture;
     struct cached_parts parts = {.manifest = "late"};
     char name[32];
     int n = 0;
 
-    (void)state;
     remote_fixture_init(&fixture);
     for (unsigned i = 0; i < REMOTE_DELETE_MAX / 3 + 2; i++) {
         snprintf(name, sizeof name, "image %u", i);
@@ -296,13 +287,12 @@ static void assert_copies(struct catalog_fixture *fixture, const char *content, 
 }
 
 /* Content has as many copies as people want for theirs, for as long as they have it. */
-static void test_remote__shares_content_with_people(void **state)
+static void test_remote__shares_content_with_people(void **)
 {
     static const char layer[] = "layer of a";
     const struct cached_parts parts = {.manifest = "b", .layers = {layer}, .here = {layer}};
     struct catalog_fixture fixture;
 
-    (void)state;
     remote_fixture_init(&fixture);
     (void)cache_one(&fixture, "hub/library/a", "a", NULL);
     assert_copies(&fixture, layer, 2, true);
@@ -318,11 +308,10 @@ static void test_remote__shares_content_with_people(void **state)
     fixture_end(&fixture);
 }
 
-static void test_remote__needs_its_level(void **state)
+static void test_remote__needs_its_level(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_4);
     assert_int_equal(put_remote(&fixture, "hub", HUB_SETTINGS), ERROR_UNSUPPORTED);

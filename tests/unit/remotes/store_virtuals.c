@@ -58,14 +58,13 @@ static void evict(struct catalog_fixture *fixture, const char *repository,
 
 /* --- settings --------------------------------------------------------------------------------- */
 
-static void test_virtual__says_what_it_was_given(void **state)
+static void test_virtual__says_what_it_was_given(void **)
 {
     struct catalog_fixture fixture;
     struct virtual_record record;
     struct catalog_txn txn;
     struct bytes name;
 
-    (void)state;
     begin(&fixture, "apps,hub");
     assert_int_equal(put_virtual(&fixture, "all", "apps,base,hub", "acme/**", "apps"), OK);
     catalog_read(fixture.catalog, &txn);
@@ -82,7 +81,7 @@ static void test_virtual__says_what_it_was_given(void **state)
     fixture_end(&fixture);
 }
 
-static void test_virtual__settings_that_cannot_be(void **state)
+static void test_virtual__settings_that_cannot_be(void **)
 {
     static const struct {
         const char *name, *members, *claim, *push;
@@ -109,7 +108,6 @@ static void test_virtual__settings_that_cannot_be(void **state)
     };
     struct catalog_fixture fixture;
 
-    (void)state;
     begin(&fixture, "apps,hub");
     assert_int_equal(fixture_blob(&fixture, "dev/web", "pushed"), OK);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -120,11 +118,10 @@ static void test_virtual__settings_that_cannot_be(void **state)
     fixture_end(&fixture);
 }
 
-static void test_virtual__nothing_is_stored_under_its_name(void **state)
+static void test_virtual__nothing_is_stored_under_its_name(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     begin(&fixture, "apps,hub");
     assert_int_equal(fixture_blob(&fixture, "all/web", "pushed"), ERROR_DENIED);
     assert_int_equal(put_remote(&fixture, "all", PLAIN_SETTINGS), ERROR_CONFLICT);
@@ -137,13 +134,12 @@ static void test_virtual__nothing_is_stored_under_its_name(void **state)
     fixture_end(&fixture);
 }
 
-static void test_virtual__a_long_removal_goes_on(void **state)
+static void test_virtual__a_long_removal_goes_on(void **)
 {
     struct catalog_fixture fixture;
     struct catalog_txn txn;
     char name[32];
 
-    (void)state;
     begin(&fixture, "apps,hub");
     for (unsigned i = 0; i <= VIRTUAL_DELETE_MAX; i++) {
         snprintf(name, sizeof name, "a/%u", i);
@@ -163,11 +159,10 @@ static void test_virtual__a_long_removal_goes_on(void **state)
 
 /* --- owners ----------------------------------------------------------------------------------- */
 
-static void test_owner__the_first_member_that_has_it(void **state)
+static void test_owner__the_first_member_that_has_it(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     begin(&fixture, "apps,base");
     assert_string_equal(owner_of(&fixture, "web"), "");
     assert_int_equal(fixture_blob(&fixture, "base/web", "1"), OK);
@@ -179,11 +174,10 @@ static void test_owner__the_first_member_that_has_it(void **state)
 }
 
 /* Who may push to apps/ cannot replace what everybody gets from the outside, nor from base/. */
-static void test_owner__a_push_takes_no_name_over(void **state)
+static void test_owner__a_push_takes_no_name_over(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     begin(&fixture, "apps,base,hub");
     (void)cache_one(&fixture, "hub/library/nginx", "nginx", "1");
     assert_string_equal(owner_of(&fixture, "library/nginx"), "hub");
@@ -203,11 +197,10 @@ static void test_owner__a_push_takes_no_name_over(void **state)
 }
 
 /* The other way round: an image that somebody publishes outside replaces none of ours. */
-static void test_owner__the_outside_takes_no_name_over(void **state)
+static void test_owner__the_outside_takes_no_name_over(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     begin(&fixture, "hub,apps");
     assert_int_equal(settle_name(&fixture, "acme/web", "apps", true), OK);
     assert_int_equal(fixture_blob(&fixture, "apps/acme/web", "ours"), OK);
@@ -218,12 +211,11 @@ static void test_owner__the_outside_takes_no_name_over(void **state)
     fixture_end(&fixture);
 }
 
-static void test_owner__stays_when_its_repository_goes(void **state)
+static void test_owner__stays_when_its_repository_goes(void **)
 {
     struct catalog_fixture fixture;
     struct digest nginx;
 
-    (void)state;
     remote_fixture_init(&fixture);
     /* All of it is older than the virtual, so that nothing was decided. */
     nginx = cache_one(&fixture, "hub/library/nginx", "nginx", "1");
@@ -240,11 +232,10 @@ static void test_owner__stays_when_its_repository_goes(void **state)
     fixture_end(&fixture);
 }
 
-static void test_owner__is_unsure_without_the_remotes_word(void **state)
+static void test_owner__is_unsure_without_the_remotes_word(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     begin(&fixture, "apps,hub");
     assert_int_equal(fixture_blob(&fixture, "apps/new", "1"), OK);
     assert_string_equal(owner_of(&fixture, "new"), "apps?");
@@ -264,11 +255,10 @@ static void test_owner__is_unsure_without_the_remotes_word(void **state)
 }
 
 /* What the second remote has cached by its own name says nothing about the first. */
-static void test_owner__a_second_remote_waits_for_the_first(void **state)
+static void test_owner__a_second_remote_waits_for_the_first(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     begin(&fixture, "hub,quay");
     (void)cache_one(&fixture, "quay/a/b", "second", "1");
     assert_string_equal(owner_of(&fixture, "a/b"), "");
@@ -278,13 +268,12 @@ static void test_owner__a_second_remote_waits_for_the_first(void **state)
     fixture_end(&fixture);
 }
 
-static void test_question__before_the_first_push(void **state)
+static void test_question__before_the_first_push(void **)
 {
     struct catalog_fixture fixture;
     struct owner_lookup question;
     struct catalog_txn txn;
 
-    (void)state;
     begin(&fixture, "apps,hub");
     assert_int_equal(
         put_remote(&fixture, "hub",
@@ -373,13 +362,12 @@ static void check_owners_stay(uint64_t seed, const char *members, char hash[65])
     fixture_release(&fixture);
 }
 
-static void test_owners__never_change_by_themselves(void **state)
+static void test_owners__never_change_by_themselves(void **)
 {
     static const char *const orders[] = {"apps,base,hub,quay", "hub,apps,quay,base", "base,apps",
                                          "quay,hub"};
     char first[65], second[65];
 
-    (void)state;
     for (uint64_t seed = 1; seed <= SEEDS_OF(12u); seed++) {
         check_owners_stay(seed, orders[seed % 4], first);
         check_owners_stay(seed, orders[seed % 4], second);

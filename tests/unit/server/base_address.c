@@ -62,7 +62,7 @@ static bool accepts(uv_tcp_t *listener, const char *host)
     return is_connected;
 }
 
-static void test_address__all_addresses_are_those_of_both_families(void **state)
+static void test_address__all_addresses_are_those_of_both_families(void **)
 {
     static const struct {
         const char *listen;
@@ -76,7 +76,6 @@ static void test_address__all_addresses_are_those_of_both_families(void **state)
         {"[::1]:0", USUAL, false, true},
     };
 
-    (void)state;
     machine = WITHOUT_IPV6;
     assert_int_equal(stream_address_is_free(ADDRESS_ALL ":0", NULL), OK);
     assert_int_not_equal(stream_address_is_free("[::1]:0", NULL), OK);

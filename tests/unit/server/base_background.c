@@ -78,9 +78,8 @@ static void occupy_threads(uint64_t first_client)
     }
 }
 
-static void test_background_start__clients_take_turns(void **state)
+static void test_background_start__clients_take_turns(void **)
 {
-    (void)state;
     occupy_threads(10);
     assert_true(start(3, 10) && start(4, 10) && start(5, 20));
     end(0);
@@ -94,9 +93,8 @@ static void test_background_start__clients_take_turns(void **state)
     end(4);
 }
 
-static void test_background_start__leaves_threads_for_others(void **state)
+static void test_background_start__leaves_threads_for_others(void **)
 {
-    (void)state;
     assert_true(start(0, BACKGROUND_VISITORS));
     expect_start(0);
     assert_true(start(1, BACKGROUND_VISITORS) && start(2, 10));
@@ -116,12 +114,11 @@ static void test_background_start__leaves_threads_for_others(void **state)
     assert_false(background_is_this_thread() || background_is_canceled());
 }
 
-static void test_background_start__limits_the_queue(void **state)
+static void test_background_start__limits_the_queue(void **)
 {
     size_t n = BACKGROUND_THREADS;
     struct background_counts counts;
 
-    (void)state;
     occupy_threads(10);
     while (start(n, BACKGROUND_VISITORS)) {
         n++;
@@ -149,11 +146,10 @@ static void test_background_start__limits_the_queue(void **state)
     cancel_all(n + 3);
 }
 
-static void test_background_start__required_jobs_leave_room_for_others(void **state)
+static void test_background_start__required_jobs_leave_room_for_others(void **)
 {
     size_t n = BACKGROUND_THREADS;
 
-    (void)state;
     occupy_threads(10);
     for (; n < BACKGROUND_JOBS; n++) {
         prepare(n, BACKGROUND_VISITORS)->is_required = true;
@@ -163,11 +159,10 @@ static void test_background_start__required_jobs_leave_room_for_others(void **st
     cancel_all(n + 2);
 }
 
-static void test_background_start__writes_pass_reads_and_are_not_refused(void **state)
+static void test_background_start__writes_pass_reads_and_are_not_refused(void **)
 {
     size_t n = BACKGROUND_THREADS;
 
-    (void)state;
     occupy_threads(10);
     for (; n < BACKGROUND_JOBS; n++) {
         prepare(n, 10)->is_for_write = true;
@@ -193,9 +188,8 @@ static bool claim(size_t i, size_t size, uint64_t key)
     return is_granted(i);
 }
 
-static void test_background_claim__shares_the_budget(void **state)
+static void test_background_claim__shares_the_budget(void **)
 {
-    (void)state;
     assert_true(claim(0, 10 * MIB, 0));
     assert_false(claim(1, 2 * BACKGROUND_MEMORY, 0));
     assert_false(claim(2, 10 * MIB, 0)); /* It would fit, but must not pass the large one. */
@@ -210,9 +204,8 @@ static void test_background_claim__shares_the_budget(void **state)
     background_release(&items[3].job);
 }
 
-static void test_background_claim__grants_one_for_each_key(void **state)
+static void test_background_claim__grants_one_for_each_key(void **)
 {
-    (void)state;
     assert_true(claim(0, 1, 7));
     assert_false(claim(1, 1, 7));
     assert_true(claim(2, 1, 8));

@@ -10,11 +10,10 @@
 #include "base/sha256.h"
 #include "tests/lib/test.h"
 
-static void test_buffer__append_over_the_limit_is_remembered(void **state)
+static void test_buffer__append_over_the_limit_is_remembered(void **)
 {
     struct buffer buffer;
 
-    (void)state;
     buffer_init(&buffer, 8);
     buffer_append_string(&buffer, "12345678");
     assert_int_equal(buffer_status(&buffer), OK);
@@ -27,11 +26,10 @@ static void test_buffer__append_over_the_limit_is_remembered(void **state)
     buffer_release(&buffer);
 }
 
-static void test_bytes_to_uint__refuses_signs_and_overflow(void **state)
+static void test_bytes_to_uint__refuses_signs_and_overflow(void **)
 {
     uint64_t value;
 
-    (void)state;
     assert_int_equal(bytes_to_uint(BYTES_LITERAL("18446744073709551615"), &value), OK);
     assert_true(value == UINT64_MAX);
     assert_int_equal(bytes_to_uint(BYTES_LITERAL("18446744073709551616"), &value), ERROR_RANGE);
@@ -40,12 +38,11 @@ static void test_bytes_to_uint__refuses_signs_and_overflow(void **state)
 }
 
 /* Long ones are summed in three runs at once: the same as byte by byte. */
-static void test_crc32c__of_long_bytes_is_that_of_their_bytes(void **state)
+static void test_crc32c__of_long_bytes_is_that_of_their_bytes(void **)
 {
     static uint8_t data[20000];
     size_t i, offset, size;
 
-    (void)state;
     for (i = 0; i < sizeof data; i++) {
         data[i] = (uint8_t)(i * i * 31 + i / 7);
     }
@@ -61,15 +58,14 @@ static void test_crc32c__of_long_bytes_is_that_of_their_bytes(void **state)
     }
 }
 
-static void test_crc32c__known_answer_and_extend(void **state)
+static void test_crc32c__known_answer_and_extend(void **)
 {
-    (void)state;
     assert_int_equal(crc32c(BYTES_LITERAL("123456789")), 0xe3069283);
     assert_int_equal(crc32c_extend(crc32c(BYTES_LITERAL("1234")), BYTES_LITERAL("56789")),
                      0xe3069283);
 }
 
-static void test_digest__parse_is_exact(void **state)
+static void test_digest__parse_is_exact(void **)
 {
     static const char *const bad[] = {
         "",
@@ -83,7 +79,6 @@ static void test_digest__parse_is_exact(void **state)
     struct digest digest, parsed;
     char text[DIGEST_TEXT_MAX];
 
-    (void)state;
     digest_of(DIGEST_SHA256, BYTES_LITERAL(""), &digest);
     digest_format(&digest, text);
     assert_string_equal(text,
@@ -100,7 +95,7 @@ static void test_digest__parse_is_exact(void **state)
     assert_true(digest_equal(&digest, &parsed));
 }
 
-static void test_hex__has_one_text_for_a_value(void **state)
+static void test_hex__has_one_text_for_a_value(void **)
 {
     static const struct bytes wrong[] = {BYTES_LITERAL("00ff1"), BYTES_LITERAL("00ff1g"),
                                          BYTES_LITERAL("00FF1a"), BYTES_LITERAL("00ff1a1b")};
@@ -108,7 +103,6 @@ static void test_hex__has_one_text_for_a_value(void **state)
     uint64_t number;
     char text[7];
 
-    (void)state;
     assert_true(hex_parse(BYTES_LITERAL("00ff1a"), bytes, sizeof bytes));
     assert_memory_equal(bytes, "\0\xff\x1a", 3);
     hex_format(bytes_of(bytes, sizeof bytes), text);
@@ -121,13 +115,12 @@ static void test_hex__has_one_text_for_a_value(void **state)
     assert_false(hex_parse_u64(BYTES_LITERAL("123456789abcdef"), &number));
 }
 
-static void test_pack__round_trip(void **state)
+static void test_pack__round_trip(void **)
 {
     struct buffer out;
     struct unpacker in;
     struct digest digest, back;
 
-    (void)state;
     buffer_init(&out, 4096);
     digest_of(DIGEST_SHA256, BYTES_LITERAL("a"), &digest);
     pack_array(&out, 7);
@@ -155,7 +148,7 @@ static void test_pack__round_trip(void **state)
     buffer_release(&out);
 }
 
-static void test_unpack__hostile_counts_are_refused(void **state)
+static void test_unpack__hostile_counts_are_refused(void **)
 {
     static const struct bytes hostile[] = {
         BYTES_LITERAL("\xdd\xff\xff\xff\xff"), BYTES_LITERAL("\x81\x01\x01"),
@@ -164,7 +157,6 @@ static void test_unpack__hostile_counts_are_refused(void **state)
     uint8_t deep[64];
     struct unpacker in;
 
-    (void)state;
     for (size_t i = 0; i < sizeof hostile / sizeof hostile[0]; i++) {
         unpack_start(&in, hostile[i]);
         unpack_skip(&in);
@@ -177,14 +169,13 @@ static void test_unpack__hostile_counts_are_refused(void **state)
     assert_int_equal(unpack_status(&in), ERROR_INVALID);
 }
 
-static void test_json__limits_and_escapes(void **state)
+static void test_json__limits_and_escapes(void **)
 {
     struct reason why;
     struct buffer out;
     char deep[101];
     json_t *value;
 
-    (void)state;
     memset(deep, '[', 100);
     deep[100] = '\0';
     assert_int_equal(json_parse(bytes_of_string(deep), 1000, &value, &why), ERROR_INVALID);
@@ -226,9 +217,8 @@ static void expect_foreign(struct bytes text, const char *wanted)
     }
 }
 
-static void test_json__all_that_the_rfc_allows_is_taken(void **state)
+static void test_json__all_that_the_rfc_allows_is_taken(void **)
 {
-    (void)state;
     expect_foreign(BYTES_LITERAL("[\"a\\u0000b\\\\u0000\"]"), "[\"a\xef\xbf\xbd"
                                                               "b\\\\u0000\"]");
     expect_foreign(BYTES_LITERAL("[\"\\ud83d\\ude00 \\ud83d \\ude00\"]"),
@@ -249,7 +239,7 @@ static void test_json__all_that_the_rfc_allows_is_taken(void **state)
     expect_foreign(BYTES_LITERAL("[1,2,3,4,5,6,7,8,9,10,11,12]"), NULL);
 }
 
-static void test_sha256__of_parts_is_that_of_the_whole(void **state)
+static void test_sha256__of_parts_is_that_of_the_whole(void **)
 {
     static const char text[] =
         "parts of any size, empty ones among them, are hashed as if they were one; "
@@ -258,7 +248,6 @@ static void test_sha256__of_parts_is_that_of_the_whole(void **state)
     uint8_t found[SHA256_SIZE];
     size_t i;
 
-    (void)state;
     digest_of(DIGEST_SHA256, BYTES_LITERAL(text), &whole);
     for (i = 0; i < sizeof text; i++) {
         struct bytes parts[] = {bytes_of(text, i), BYTES_NONE,
@@ -272,13 +261,12 @@ static void test_sha256__of_parts_is_that_of_the_whole(void **state)
     assert_memory_equal(found, whole.raw, sizeof found);
 }
 
-static void test_base64__is_strict(void **state)
+static void test_base64__is_strict(void **)
 {
     static const char *const bad[] = {
         "A", "AA", "AA=", "AB==", "A A=", "AA==\n", "_w==", "AAA=A", "===="};
     struct buffer out;
 
-    (void)state;
     buffer_init(&out, 4);
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
         buffer_clear(&out);
@@ -294,11 +282,10 @@ static void test_base64__is_strict(void **state)
     buffer_release(&out);
 }
 
-static void test_base64__each_encoding_is_what_its_strict_form_reads(void **state)
+static void test_base64__each_encoding_is_what_its_strict_form_reads(void **)
 {
     const uint8_t data[] = {0xfb, 0xff, 0xbf, 0xfb, 0xef, 0xff, 0}; /* It needs digits 62 and 63. */
 
-    (void)state;
     for (size_t size = 0; size <= sizeof data; size++) {
         for (enum base64_form form = BASE64_STANDARD; form <= BASE64_URL; form++) {
             struct buffer text, decoded;
@@ -314,13 +301,12 @@ static void test_base64__each_encoding_is_what_its_strict_form_reads(void **stat
     }
 }
 
-static void test_base64__of_a_login_is_read_loosely(void **state)
+static void test_base64__of_a_login_is_read_loosely(void **)
 {
     static const char *const good[] = {"QTpi", "QTpiYw==", "QTpiYw", "QTpiYw=", "QTpiYx=====", ""};
     static const char *const bad[] = {"QTpiY", "QTpi Yw==", "QTpi\n", "QT=pi", "-_pi", "_w=="};
     struct buffer out;
 
-    (void)state;
     buffer_init(&out, 4);
     for (size_t i = 0; i < sizeof good / sizeof good[0]; i++) {
         buffer_clear(&out);
@@ -334,11 +320,10 @@ static void test_base64__of_a_login_is_read_loosely(void **state)
     buffer_release(&out);
 }
 
-static void test_buffer_reserve__leaves_an_empty_string(void **state)
+static void test_buffer_reserve__leaves_an_empty_string(void **)
 {
     struct buffer buffer;
 
-    (void)state;
     buffer_init(&buffer, 1000);
     buffer_reserve(&buffer, 500);
     memset(buffer.data + 1, 'x', 499);
@@ -346,11 +331,10 @@ static void test_buffer_reserve__leaves_an_empty_string(void **state)
     buffer_release(&buffer);
 }
 
-static void test_buffer_set_size__keeps_the_content_a_string(void **state)
+static void test_buffer_set_size__keeps_the_content_a_string(void **)
 {
     struct buffer buffer;
 
-    (void)state;
     buffer_init(&buffer, 6);
     buffer_set_size(&buffer, 0); /* It has no memory yet. */
     assert_string_equal(buffer_string(&buffer), "");
@@ -365,9 +349,8 @@ static void test_buffer_set_size__keeps_the_content_a_string(void **state)
     buffer_release(&buffer);
 }
 
-static void test_bytes_trim__takes_blanks_off_both_ends_only(void **state)
+static void test_bytes_trim__takes_blanks_off_both_ends_only(void **)
 {
-    (void)state;
     assert_true(bytes_equal_string(bytes_trim(BYTES_LITERAL("\t a b\r \t")), "a b\r"));
     assert_int_equal(bytes_trim(BYTES_LITERAL(" \t ")).size, 0);
     assert_int_equal(bytes_trim(BYTES_NONE).size, 0);

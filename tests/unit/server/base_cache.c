@@ -39,9 +39,8 @@ static struct cache_kind *const kinds[CACHES] = {&pulled, &pulled, &sorted, &sea
 
 static atomic_size_t n_values; /* The number of values that were not freed yet. */
 
-static void count_release(void *value)
+static void count_release(void *)
 {
-    (void)value;
     n_values--;
 }
 
@@ -243,11 +242,10 @@ static void run_seed(uint64_t seed, size_t overhead)
     assert_int_equal(cache_total_size() + n_values, 0);
 }
 
-static void test_cache__agrees_with_a_model(void **state)
+static void test_cache__agrees_with_a_model(void **)
 {
     size_t overhead = measure_overhead();
 
-    (void)state;
     for (uint64_t seed = 1; seed <= 30; seed++) {
         run_seed(seed, overhead);
     }
@@ -255,11 +253,10 @@ static void test_cache__agrees_with_a_model(void **state)
 
 /* --- what the rules are for ------------------------------------------------------------------- */
 
-static void test_cache__a_long_list_leaves_the_reserve_of_others(void **state)
+static void test_cache__a_long_list_leaves_the_reserve_of_others(void **)
 {
     struct cache *manifests = cache_open(&pulled), *lists = cache_open(&sorted);
 
-    (void)state;
     for (unsigned name = 0; name < 20; name++) {
         add(manifests, name, 0, 0, CACHE_MIB - 1000);
     }
@@ -274,11 +271,10 @@ static void test_cache__a_long_list_leaves_the_reserve_of_others(void **state)
     cache_close(lists);
 }
 
-static void test_cache__a_walk_that_does_not_fit_keeps_its_beginning(void **state)
+static void test_cache__a_walk_that_does_not_fit_keeps_its_beginning(void **)
 {
     struct cache *cache = cache_open(&walked);
 
-    (void)state;
     for (unsigned step = 0; step < 3 * 25; step++, now_ms++) {
         assert_int_equal(has(cache, step % 25), step >= 25 && step % 25 < 20);
         add(cache, step % 25, 0, 0, CACHE_MIB - 1000);
@@ -286,13 +282,12 @@ static void test_cache__a_walk_that_does_not_fit_keeps_its_beginning(void **stat
     cache_close(cache);
 }
 
-static void test_cache__a_reference_outlives_its_entry(void **state)
+static void test_cache__a_reference_outlives_its_entry(void **)
 {
     const struct cache_key key = {.name = BYTES_LITERAL("name")};
     struct cache *cache = cache_open(&sorted);
     void *value;
 
-    (void)state;
     cache_add_copy(cache, key, BYTES_LITERAL("content"));
     value = cache_find(cache, key);
     cache_close(cache);
@@ -330,12 +325,11 @@ static void *use_caches(void *data)
     return NULL;
 }
 
-static void test_cache__threads_evict_from_each_other(void **state)
+static void test_cache__threads_evict_from_each_other(void **)
 {
     struct cache *common = cache_open(&sorted);
     struct user users[4];
 
-    (void)state;
     for (size_t i = 0; i < 4; i++) {
         users[i] = (struct user){.seed = i, .common = common};
         assert_int_equal(pthread_create(&users[i].thread, NULL, use_caches, &users[i]), 0);

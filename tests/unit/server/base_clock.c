@@ -5,14 +5,13 @@
 
 /* Times as text: what is written can be read, what is no time is refused. */
 
-static void test_clock__reads_what_it_writes(void **state)
+static void test_clock__reads_what_it_writes(void **)
 {
     static const uint64_t times[] = {0, 1, 951782400000, 1795392000123, 4102444799999};
     char text[CLOCK_TEXT_MAX];
     uint64_t back;
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof times / sizeof times[0]; i++) {
         clock_format(times[i], text);
         assert_int_equal(clock_parse(bytes_of_string(text), &back), OK);
@@ -24,7 +23,7 @@ static void test_clock__reads_what_it_writes(void **state)
 }
 
 /* The same moment as `date`, calendars, Go and Python write it. */
-static void test_clock__takes_any_offset_and_fraction(void **state)
+static void test_clock__takes_any_offset_and_fraction(void **)
 {
     static const struct {
         const char *text;
@@ -43,7 +42,6 @@ static void test_clock__takes_any_offset_and_fraction(void **state)
     uint64_t expected, found;
     size_t i;
 
-    (void)state;
     assert_int_equal(clock_parse(BYTES_LITERAL("2026-12-24T17:00:00Z"), &expected), OK);
     for (i = 0; i < sizeof same / sizeof same[0]; i++) {
         if (clock_parse(bytes_of_string(same[i].text), &found) != OK ||
@@ -53,7 +51,7 @@ static void test_clock__takes_any_offset_and_fraction(void **state)
     }
 }
 
-static void test_clock__refuses_what_is_no_time(void **state)
+static void test_clock__refuses_what_is_no_time(void **)
 {
     static const char *const bad[] = {"",
                                       "2023-02-29T00:00:00Z",
@@ -79,7 +77,6 @@ static void test_clock__refuses_what_is_no_time(void **state)
     uint64_t back;
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof bad / sizeof bad[0]; i++) {
         assert_int_equal(clock_parse(bytes_of_string(bad[i]), &back), ERROR_INVALID);
     }

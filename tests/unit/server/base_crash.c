@@ -110,9 +110,8 @@ static void check_way(const struct way *way, bool is_in_entry)
     assert_true(advice == NULL || strstr(advice + 1, "--before") == NULL);
 }
 
-static void test_crash__names_the_entry_once_and_keeps_the_exit_status(void **state)
+static void test_crash__names_the_entry_once_and_keeps_the_exit_status(void **)
 {
-    (void)state;
     for (size_t i = 0; i < sizeof ways / sizeof ways[0]; i++) {
         check_way(&ways[i], true);
         check_way(&ways[i], false);

@@ -6,7 +6,7 @@
 
 #include <malloc.h>
 
-static void test_json_span__accepts_what_the_parser_accepts(void **state)
+static void test_json_span__accepts_what_the_parser_accepts(void **)
 {
 #define DEEP(inner) "[[[[[[[[[[[[[[[[" inner "]]]]]]]]]]]]]]]]"
     static const char *const rows[] = {"{}",
@@ -40,7 +40,6 @@ static void test_json_span__accepts_what_the_parser_accepts(void **state)
                                        "[\"\n\"]",
                                        "[\"\\"};
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct bytes text = bytes_of_string(rows[i]), span;
         json_t *tree;
@@ -52,7 +51,7 @@ static void test_json_span__accepts_what_the_parser_accepts(void **state)
     }
 }
 
-static void test_json_span__finds_members_and_items(void **state)
+static void test_json_span__finds_members_and_items(void **)
 {
     static const char *const rows[][2] = {{"a", "\"}\\\\\""}, {"b.c", "[ 1 , {\"d\":\"]\"},[] ]"},
                                           {"e", "null"},      {"d", ""},
@@ -61,7 +60,6 @@ static void test_json_span__finds_members_and_items(void **state)
     static const char *const items[] = {"1", "{\"d\":\"]\"}", "[]"};
     struct bytes root, item = BYTES_NONE;
 
-    (void)state;
     assert_int_equal(
         json_span_check(BYTES_LITERAL(" { \"a\" : \"}\\\\\" ,\"b\":{\"c\":[ 1 , {\"d\":\"]\"},[] "
                                       "]},\"f\":{ },\"\\u0065\":null\n}"),
@@ -78,13 +76,12 @@ static void test_json_span__finds_members_and_items(void **state)
     assert_false(json_span_next(root, &item));
 }
 
-static void test_json_span__decodes_strings_in_place_like_the_parser(void **state)
+static void test_json_span__decodes_strings_in_place_like_the_parser(void **)
 {
     static const char *const rows[] = {"[\"\"]", "[\"a\\\"\\\\\\/\\b\\f\\n\\r\\tz\"]",
                                        "[\"\\u0041\\u00E4\\u20ac\\ud83d\\ude00\"]",
                                        "[\"\\u0000\\u0000\\ud83d \\ude00\\ud83d\\u0041\"]"};
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct bytes text = bytes_of_string(rows[i]);
         char memory[64];
@@ -116,7 +113,7 @@ static void counted_free(void *memory)
     free(memory);
 }
 
-static void test_json_tree_size__is_an_upper_bound(void **state)
+static void test_json_tree_size__is_an_upper_bound(void **)
 {
     static const struct {
         const char *item;
@@ -129,7 +126,6 @@ static void test_json_tree_size__is_an_upper_bound(void **state)
                 {"{\"\":{\"\":{\"\":{}}}}", 8},
                 {"{\"name\": \"a\", \"version\": \"1\"}", 5}};
 
-    (void)state;
     json_set_alloc_funcs(counted_alloc, counted_free);
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct buffer text;

@@ -42,12 +42,11 @@ static void post_all(void *data)
     }
 }
 
-static void test_mailbox__each_task_runs_once_and_in_order(void **state)
+static void test_mailbox__each_task_runs_once_and_in_order(void **)
 {
     uv_thread_t threads[THREADS];
     uv_loop_t loop;
 
-    (void)state;
     assert_int_equal(uv_loop_init(&loop), 0);
     mailbox_init(&mailbox, &loop);
     for (unsigned i = 0; i < THREADS; i++) {

@@ -33,12 +33,11 @@ static unsigned count_in_map(const struct map *map, unsigned key)
 }
 
 /* Few buckets and fewer keys than entries: chains are long, and keys occur several times. */
-static void test_map__finds_what_was_added_and_not_removed(void **state)
+static void test_map__finds_what_was_added_and_not_removed(void **)
 {
     static struct entry entries[ENTRIES];
     struct map map;
 
-    (void)state;
     map_init(&map, 8);
     for (unsigned step = 0; step < 20000; step++) {
         struct entry *entry = &entries[hash_bytes(step, BYTES_NONE) % ENTRIES];
@@ -64,11 +63,10 @@ static void test_map__finds_what_was_added_and_not_removed(void **state)
     map_release(&map);
 }
 
-static void test_map__hashes_depend_on_the_map_and_on_where_parts_end(void **state)
+static void test_map__hashes_depend_on_the_map_and_on_where_parts_end(void **)
 {
     struct map one, other;
 
-    (void)state;
     map_init(&one, 1);
     map_init(&other, 1);
     assert_true(hash_of(&one, 7) != hash_of(&other, 7));
@@ -79,9 +77,8 @@ static void test_map__hashes_depend_on_the_map_and_on_where_parts_end(void **sta
 }
 
 /* The values are Python's: PYTHONHASHSEED=0 python3 -c 'print(hash(b"abc"))'. */
-static void test_hash__is_siphash_1_3(void **state)
+static void test_hash__is_siphash_1_3(void **)
 {
-    (void)state;
     assert_int_equal(hash_bytes(0, BYTES_LITERAL("abc")), 0xc03bc3a0042630f2u);
     assert_int_equal(hash_bytes(0, BYTES_LITERAL("library/nginx:1.27.0")), 0x9a232d7ffae339eu);
 }

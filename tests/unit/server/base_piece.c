@@ -19,11 +19,10 @@ static void share(struct bytes bytes, struct piece_queue *one, struct piece_queu
     piece_release(piece);
 }
 
-static void test_piece_queue__each_reads_at_its_own_pace(void **state)
+static void test_piece_queue__each_reads_at_its_own_pace(void **)
 {
     struct piece_queue fast, slow;
 
-    (void)state;
     piece_queue_init(&fast);
     piece_queue_init(&slow);
     share(bytes_of_string(text), &fast, &slow);
@@ -41,13 +40,12 @@ static void test_piece_queue__each_reads_at_its_own_pace(void **state)
     assert_int_equal(slow.size, 0);
 }
 
-static void test_piece__takes_no_more_than_its_size(void **state)
+static void test_piece__takes_no_more_than_its_size(void **)
 {
     uint8_t *bytes = calloc(1, PIECE_SIZE);
     struct piece *piece = NULL;
     struct piece_queue queue;
 
-    (void)state;
     piece_queue_init(&queue);
     assert_int_equal(piece_fill(&piece, BYTES_NONE).size, 0);
     piece_queue_add(&queue, piece); /* Nothing in it: nothing waits. */
@@ -67,13 +65,12 @@ static void test_piece__takes_no_more_than_its_size(void **state)
 }
 
 /* Bytes of a client that sends slowly wait for a slow node in pieces that are far from full. */
-static void test_piece_queue__little_in_a_piece_costs_little(void **state)
+static void test_piece_queue__little_in_a_piece_costs_little(void **)
 {
     uint8_t *bytes = calloc(1, PIECE_SIZE);
     struct piece *piece = NULL;
     struct piece_queue queue;
 
-    (void)state;
     piece_queue_init(&queue);
     assert_int_equal(piece_fill(&piece, bytes_of(bytes, PIECE_SIZE / 16)).size, 0);
     piece_queue_add(&queue, piece);

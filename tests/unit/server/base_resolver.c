@@ -27,7 +27,7 @@ static void expect_soon(const char *address, const char *wanted)
     assert_string_equal(out, wanted);
 }
 
-static void test_address_check__names_and_literals(void **state)
+static void test_address_check__names_and_literals(void **)
 {
     static const char *const good[] = {"node-1:5100",   "node_1.Example.:1", "a.b2.c3d:65535",
                                        "10.0.0.1:5100", "[::1]:5100",        "127.0.0.1:0"};
@@ -37,7 +37,6 @@ static void test_address_check__names_and_literals(void **state)
         "..:1", "a.:b",   "[a]:1",   "node-1:5100\n", "n@m:1",        "h\xc3\xb6:1"};
     struct reason why;
 
-    (void)state;
     for (size_t i = 0; i < sizeof good / sizeof good[0]; i++) {
         if (address_check(good[i], &why) != OK) {
             fail_msg("%s", why.text);
@@ -51,12 +50,11 @@ static void test_address_check__names_and_literals(void **state)
     }
 }
 
-static void test_resolver__addresses_need_no_lookup(void **state)
+static void test_resolver__addresses_need_no_lookup(void **)
 {
     char out[RESOLVED_MAX];
     struct reason why;
 
-    (void)state;
     assert_int_equal(resolver_get("10.0.0.1:5100", out, &why), OK);
     assert_string_equal(out, "10.0.0.1:5100");
     assert_int_equal(resolver_get("[2001:db8::1]:5100", out, &why), OK);
@@ -65,12 +63,11 @@ static void test_resolver__addresses_need_no_lookup(void **state)
     assert_int_equal(fake_times_asked(), 0);
 }
 
-static void test_resolver__a_lookup_makes_nobody_wait(void **state)
+static void test_resolver__a_lookup_makes_nobody_wait(void **)
 {
     char out[RESOLVED_MAX];
     struct reason why;
 
-    (void)state;
     fake_names_lead_to("10.0.0.1", "");
     fake_set_hanging(true);
     for (int i = 0; i < 3; i++) {
@@ -83,12 +80,11 @@ static void test_resolver__a_lookup_makes_nobody_wait(void **state)
     expect("slow.test:5200", "10.0.0.1:5200");
 }
 
-static void test_resolver__a_name_that_leads_nowhere(void **state)
+static void test_resolver__a_name_that_leads_nowhere(void **)
 {
     char out[RESOLVED_MAX];
     struct reason why;
 
-    (void)state;
     fake_names_lead_to("", "");
     assert_int_equal(resolver_wait("gone.test:1", out, &why), ERROR_UNAVAILABLE);
     assert_non_null(strstr(why.text, "gone.test"));
@@ -100,9 +96,8 @@ static void test_resolver__a_name_that_leads_nowhere(void **state)
 }
 
 /* The host moves; and the name server dies. */
-static void test_resolver__the_newest_answer_counts_and_the_last_one_stays(void **state)
+static void test_resolver__the_newest_answer_counts_and_the_last_one_stays(void **)
 {
-    (void)state;
     fake_names_lead_to("10.0.0.1", "");
     expect("moves.test:1", "10.0.0.1:1");
     fake_names_lead_to("10.0.0.2", "");
@@ -117,9 +112,8 @@ static void test_resolver__the_newest_answer_counts_and_the_last_one_stays(void 
     expect("moves.test:1", "10.0.0.2:1");
 }
 
-static void test_resolver__a_newer_answer_is_worth_a_moment(void **state)
+static void test_resolver__a_newer_answer_is_worth_a_moment(void **)
 {
-    (void)state;
     fake_names_lead_to("10.0.0.1", "");
     expect("asks.test:1", "10.0.0.1:1");
     assert_false(resolver_is_asking("asks.test:1"));
@@ -136,9 +130,8 @@ static void test_resolver__a_newer_answer_is_worth_a_moment(void **state)
     fake_set_hanging(false);
 }
 
-static void test_resolver__a_name_with_two_addresses(void **state)
+static void test_resolver__a_name_with_two_addresses(void **)
 {
-    (void)state;
     fake_names_lead_to("10.0.0.1", "10.0.0.2");
     expect("two.test:1", "10.0.0.1:1");
     resolver_expire("two.test:1");
@@ -148,12 +141,11 @@ static void test_resolver__a_name_with_two_addresses(void **state)
 }
 
 /* Members keep the address of a name that was deleted, because Kubernetes deletes that of a pod. */
-static void test_resolver__others_get_all_addresses_while_the_name_exists(void **state)
+static void test_resolver__others_get_all_addresses_while_the_name_exists(void **)
 {
     struct resolved found;
     struct reason why;
 
-    (void)state;
     fake_names_lead_to("10.0.0.1", "10.0.0.2");
     assert_int_equal(resolver_find_waiting("all.test", 443, &found, &why), OK);
     assert_int_equal(found.n, 2);
@@ -177,11 +169,10 @@ static bool may_be(const char *address, const char *literal)
     return resolver_may_be(address, (const struct sockaddr *)&wanted);
 }
 
-static void test_resolver__a_name_is_looked_up_before_a_guard_asks(void **state)
+static void test_resolver__a_name_is_looked_up_before_a_guard_asks(void **)
 {
     unsigned n_before = fake_times_asked();
 
-    (void)state;
     fake_names_lead_to("10.0.0.1", "10.0.0.2");
     resolver_prepare("prepared.test:5000");
     for (int i = 0; fake_times_asked() == n_before; i++) {
@@ -192,9 +183,8 @@ static void test_resolver__a_name_is_looked_up_before_a_guard_asks(void **state)
     assert_false(may_be("prepared.test:5000", "10.0.0.7:5000"));
 }
 
-static void test_resolver__guards_know_what_is_behind_a_name(void **state)
+static void test_resolver__guards_know_what_is_behind_a_name(void **)
 {
-    (void)state;
     fake_names_lead_to("10.0.0.1", "10.0.0.2");
     fake_set_hanging(true);
     assert_true(may_be("guard.test:5100", "10.0.0.7:5100")); /* Nobody knows yet. */

@@ -16,7 +16,7 @@ static size_t take_all(struct shares *shares, size_t capacity, uint64_t account,
     return taken;
 }
 
-static void test_shares__each_account_leaves_an_eighth(void **state)
+static void test_shares__each_account_leaves_an_eighth(void **)
 {
     static const struct {
         size_t capacity, amount, taken[3];
@@ -28,7 +28,6 @@ static void test_shares__each_account_leaves_an_eighth(void **state)
         {128 << 20, 4 << 20, {112 << 20, 12 << 20, 0}},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct shares shares = {};
 
@@ -46,9 +45,8 @@ static void test_shares__each_account_leaves_an_eighth(void **state)
     }
 }
 
-static void test_shares__the_capacity_for_an_amount_is_exact(void **state)
+static void test_shares__the_capacity_for_an_amount_is_exact(void **)
 {
-    (void)state;
     for (size_t n = 1; n <= 10000; n++) {
         assert_true(share_fits(SHARES_CAPACITY(n), 0, 0, n));
         assert_false(share_fits(SHARES_CAPACITY(n), 0, 0, n + 1));

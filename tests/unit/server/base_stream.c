@@ -307,28 +307,24 @@ static void echo(bool tls, bool pause_each, uint64_t size)
     free(world);
 }
 
-static void test_stream__echoes_50_mib_plain(void **state)
+static void test_stream__echoes_50_mib_plain(void **)
 {
-    (void)state;
     echo(false, false, 50u << 20);
 }
 
-static void test_stream__echoes_50_mib_over_tls(void **state)
+static void test_stream__echoes_50_mib_over_tls(void **)
 {
-    (void)state;
     echo(true, false, 50u << 20);
 }
 
-static void test_stream__pauses_and_resumes_at_every_read(void **state)
+static void test_stream__pauses_and_resumes_at_every_read(void **)
 {
-    (void)state;
     echo(false, true, 2u << 20);
     echo(true, true, 2u << 20);
 }
 
-static void test_stream__may_be_closed_in_every_event(void **state)
+static void test_stream__may_be_closed_in_every_event(void **)
 {
-    (void)state;
     for (unsigned round = 0; round < 32; round++) {
         struct world *world = memory_zero(sizeof *world);
         enum event event = (enum event)(EVENT_READY + round % 4);
@@ -350,9 +346,8 @@ static void test_stream__may_be_closed_in_every_event(void **state)
     }
 }
 
-static void test_stream__a_full_queue_closes(void **state)
+static void test_stream__a_full_queue_closes(void **)
 {
-    (void)state;
     for (int tls = 0; tls < 2; tls++) {
         struct world *world = memory_zero(sizeof *world);
         uint8_t *much = memory_zero(1u << 20);
@@ -383,12 +378,11 @@ static void test_stream__a_full_queue_closes(void **state)
 }
 
 /* A client that asks for new keys again and again, and reads no answer. */
-static void test_stream__answers_of_tls_that_nobody_reads_are_bounded(void **state)
+static void test_stream__answers_of_tls_that_nobody_reads_are_bounded(void **)
 {
     struct world *world = memory_zero(sizeof *world);
     uint8_t *much = memory_zero(STREAM_QUEUE_MAX - 1);
 
-    (void)state;
     world_open(world, true, true);
     world_connect(world, 0);
     while (!world->client.ready || !world->server.ready) {
@@ -413,11 +407,10 @@ static void test_stream__answers_of_tls_that_nobody_reads_are_bounded(void **sta
     free(much);
 }
 
-static void test_stream__tls_against_plain_ends_with_a_reason(void **state)
+static void test_stream__tls_against_plain_ends_with_a_reason(void **)
 {
     struct world *world = memory_zero(sizeof *world);
 
-    (void)state;
     /* What a plain port makes of a ClientHello is its owner's to say; here it comes back. */
     world_open(world, false, true);
     world->server.echo = true;
@@ -437,11 +430,10 @@ static void test_stream__tls_against_plain_ends_with_a_reason(void **state)
     free(world);
 }
 
-static void test_stream__a_node_that_is_not_the_expected_one_is_refused(void **state)
+static void test_stream__a_node_that_is_not_the_expected_one_is_refused(void **)
 {
     struct world *world = memory_zero(sizeof *world);
 
-    (void)state;
     world_open(world, true, true);
     world_connect(world, 3);
     world_run(world);
@@ -452,11 +444,10 @@ static void test_stream__a_node_that_is_not_the_expected_one_is_refused(void **s
     free(world);
 }
 
-static void test_stream__silence_and_refusal_are_bounded(void **state)
+static void test_stream__silence_and_refusal_are_bounded(void **)
 {
     struct world *world = memory_zero(sizeof *world);
 
-    (void)state;
     /* A TLS server whose client never says a word. The limit is the server's alone: the client must
      * not give up first, however slow the machine is. */
     world_open(world, true, false);
@@ -483,14 +474,13 @@ struct attempt {
     char text[160];
 };
 
-static void attempt_closed(struct stream *stream, enum error why, const char *text)
+static void attempt_closed(struct stream *stream, enum error, const char *text)
 {
-    (void)why;
     snprintf(container_of(stream, struct attempt, stream)->text, 160, "%s", text);
 }
 
 /* The listener is a bare socket, for which only the kernel answers. */
-static void test_stream__a_knock_leaves_nothing_to_accept(void **state)
+static void test_stream__a_knock_leaves_nothing_to_accept(void **)
 {
     static const struct stream_events knock = {.ready = stream_close, .closed = attempt_closed};
     struct sockaddr_in bound = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
@@ -501,7 +491,6 @@ static void test_stream__a_knock_leaves_nothing_to_accept(void **state)
     char address[32];
     uv_loop_t loop;
 
-    (void)state;
     assert_int_equal(bind(listener, (struct sockaddr *)&bound, sizeof bound), 0);
     assert_int_equal(listen(listener, 4), 0);
     assert_int_equal(getsockname(listener, (struct sockaddr *)&bound, &(socklen_t){sizeof bound}),
@@ -525,12 +514,11 @@ static void test_stream__a_knock_leaves_nothing_to_accept(void **state)
     assert_int_equal(uv_loop_close(&loop), 0);
 }
 
-static void test_stream__limits_count_from_the_call(void **state)
+static void test_stream__limits_count_from_the_call(void **)
 {
     struct world *world = memory_zero(sizeof *world);
     uint64_t begun;
 
-    (void)state;
     world_open(world, false, false);
     world->client.close_in = EVENT_READY;
     uv_sleep(50); /* The loop is busy. */
@@ -544,11 +532,10 @@ static void test_stream__limits_count_from_the_call(void **state)
 }
 
 /* A listener that closes may do this to a connection that shakes hands. */
-static void test_stream__a_shutdown_before_ready_closes(void **state)
+static void test_stream__a_shutdown_before_ready_closes(void **)
 {
     struct world *world = memory_zero(sizeof *world);
 
-    (void)state;
     for (int tls = 0; tls <= 1; tls++) {
         world_open(world, tls == 1, tls == 1);
         world->shut_early = true;
@@ -562,7 +549,7 @@ static void test_stream__a_shutdown_before_ready_closes(void **state)
     free(world);
 }
 
-static void test_address_parse__literals_only(void **state)
+static void test_address_parse__literals_only(void **)
 {
     static const char *const bad[] = {
         "",       "localhost:80", "127.0.0.1", "127.0.0.1:", "1.2.3.4:65536", "[::1:80",
@@ -570,7 +557,6 @@ static void test_address_parse__literals_only(void **state)
     struct sockaddr_storage out;
     struct reason why;
 
-    (void)state;
     assert_int_equal(address_parse("127.0.0.1:5001", &out, &why), OK);
     assert_int_equal(out.ss_family, AF_INET);
     assert_int_equal(address_parse("[::1]:5001", &out, &why), OK);
@@ -581,13 +567,12 @@ static void test_address_parse__literals_only(void **state)
     }
 }
 
-static void test_stream_listen__a_taken_address_is_an_error_and_leaves_nothing(void **state)
+static void test_stream_listen__a_taken_address_is_an_error_and_leaves_nothing(void **)
 {
     struct world *world = memory_zero(sizeof *world);
     struct reason why;
     uv_tcp_t second;
 
-    (void)state;
     world_open(world, false, false);
     assert_int_equal(
         stream_listen(&second, &world->loop, world->address, false, 16, on_connection, &why),

@@ -127,7 +127,7 @@ static enum error judge(const struct pair *client, const struct pair *helper,
 
 static const struct spec authority_spec = {.is_authority = true, .from_days = -1, .to_days = 9};
 
-static void test_tls_chain__takes_the_one_uri_of_a_client(void **state)
+static void test_tls_chain__takes_the_one_uri_of_a_client(void **)
 {
 #define GOOD .from_days = -1, .to_days = 1
     static const struct {
@@ -148,7 +148,6 @@ static void test_tls_chain__takes_the_one_uri_of_a_client(void **state)
     struct pair authority = make("authority", &authority_spec, NULL);
     struct pair stranger = make("authority", &authority_spec, NULL);
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct pair client = make("web", &cases[i].spec, &authority);
         struct buffer uri;
@@ -168,7 +167,7 @@ static void test_tls_chain__takes_the_one_uri_of_a_client(void **state)
     release(&stranger);
 }
 
-static void test_tls_chain__only_authorities_vouch(void **state)
+static void test_tls_chain__only_authorities_vouch(void **)
 {
     static const struct spec client_spec = {.san = "URI:spiffe://example.org/web", GOOD};
     struct pair root = make("root", &authority_spec, NULL);
@@ -177,7 +176,6 @@ static void test_tls_chain__only_authorities_vouch(void **state)
     struct pair forged = make("admin", &client_spec, &client); /* By somebody with a certificate. */
     struct buffer uri;
 
-    (void)state;
     assert_int_equal(judge(&client, &middle, &root, &uri), OK);
     buffer_release(&uri);
     assert_int_equal(judge(&client, NULL, &root, &uri), ERROR_FOREIGN); /* A part is missing. */
@@ -192,7 +190,7 @@ static void test_tls_chain__only_authorities_vouch(void **state)
     release(&forged);
 }
 
-static void test_tls_chain__authorities_are_checked_when_they_are_set(void **state)
+static void test_tls_chain__authorities_are_checked_when_they_are_set(void **)
 {
     static const struct spec client_spec = {.san = "URI:spiffe://example.org/web", GOOD};
     struct pair authority = make("authority", &authority_spec, NULL);
@@ -201,7 +199,6 @@ static void test_tls_chain__authorities_are_checked_when_they_are_set(void **sta
     struct reason why;
     size_t n;
 
-    (void)state;
     buffer_init(&text, 1u << 20);
     assert_int_equal(tls_authorities_check(BYTES_NONE, &n, &why), ERROR_INVALID);
     assert_int_equal(tls_authorities_check(BYTES_LITERAL("x"), &n, &why), ERROR_INVALID);
@@ -319,14 +316,13 @@ static bool is_short(struct tls_context *client_context, struct tls_context *ser
     return is_reused;
 }
 
-static void test_tls_chain__who_shows_none_connects_as_quickly_again(void **state)
+static void test_tls_chain__who_shows_none_connects_as_quickly_again(void **)
 {
     struct test_ca ca, other;
     struct test_identity one, two;
     struct tls_context *server, *client, *bare;
     SSL_SESSION *ticket = NULL;
 
-    (void)state;
     test_ca_make(&ca, CLUSTER);
     test_ca_make(&other, CLUSTER);
     test_identity_make(&one, &ca, CLUSTER, 1);
@@ -358,7 +354,7 @@ static void test_tls_chain__who_shows_none_connects_as_quickly_again(void **stat
     test_ca_release(&other);
 }
 
-static void test_tls_chain__clients_show_what_they_are_asked_for(void **state)
+static void test_tls_chain__clients_show_what_they_are_asked_for(void **)
 {
     struct test_ca ca, other;
     struct test_identity one, two;
@@ -366,7 +362,6 @@ static void test_tls_chain__clients_show_what_they_are_asked_for(void **state)
     struct buffer shown, uri;
     struct reason why;
 
-    (void)state;
     test_ca_make(&ca, CLUSTER);
     test_ca_make(&other, CLUSTER);
     test_identity_make(&one, &ca, CLUSTER, 1);
@@ -455,7 +450,7 @@ static enum error serve(const char *letters, int middle_days, int root_days, int
     return error;
 }
 
-static void test_tls_chain__of_a_server_is_whole_and_ends_with_its_issuer(void **state)
+static void test_tls_chain__of_a_server_is_whole_and_ends_with_its_issuer(void **)
 {
     static const struct {
         const char *letters;
@@ -468,7 +463,6 @@ static void test_tls_chain__of_a_server_is_whole_and_ends_with_its_issuer(void *
         {"lb", 9, 9, 0},   {"lomr", 4, 9, 4},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         int64_t days;
         enum error error = serve(cases[i].letters, cases[i].middle_days, cases[i].root_days, &days);

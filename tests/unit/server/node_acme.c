@@ -75,13 +75,12 @@ static void check_signature(const json_t *jws, const json_t *public_key)
     jwk_release(ready);
 }
 
-static void test_jws__is_signed_and_names_key_or_account(void **state)
+static void test_jws__is_signed_and_names_key_or_account(void **)
 {
     struct jws_head head = {.url = URL, .nonce = "n1"};
     struct buffer key = new_key(), text;
     json_t *jws, *protected, *payload, *jwk;
 
-    (void)state;
     buffer_init(&text, 65536);
     assert_int_equal(jws_write(buffer_view(&key), &head, BYTES_LITERAL("{\"a\":1}"), &text, NULL),
                      OK);
@@ -115,13 +114,12 @@ static void test_jws__is_signed_and_names_key_or_account(void **state)
     buffer_release(&key);
 }
 
-static void test_jws__refuses_what_is_no_text(void **state)
+static void test_jws__refuses_what_is_no_text(void **)
 {
     const struct jws_head head = {.url = URL, .nonce = "\xff"};
     struct buffer key = new_key(), text;
     struct reason why = {""};
 
-    (void)state;
     buffer_init(&text, 65536);
     assert_int_equal(jws_write(buffer_view(&key), &head, BYTES_NONE, &text, &why), ERROR_INVALID);
     assert_int_equal(jws_write(BYTES_LITERAL("no key"),
@@ -133,14 +131,13 @@ static void test_jws__refuses_what_is_no_text(void **state)
 }
 
 /* A key of 32 bytes as authorities give it, and what HMAC makes of it. */
-static void test_jws__binds_an_account_to_a_customer(void **state)
+static void test_jws__binds_an_account_to_a_customer(void **)
 {
     static const char secret[] = "AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8";
     struct buffer key = new_key(), message, text;
     uint8_t raw[32], expected[32];
     json_t *bound = NULL, *protected, *jwk;
 
-    (void)state;
     for (size_t i = 0; i < sizeof raw; i++) {
         raw[i] = (uint8_t)i;
     }
@@ -170,12 +167,11 @@ static void test_jws__binds_an_account_to_a_customer(void **state)
     buffer_release(&key);
 }
 
-static void test_jws__tokens_are_base64url(void **state)
+static void test_jws__tokens_are_base64url(void **)
 {
     char thumbprint[JWS_THUMBPRINT_SIZE + 1], again[JWS_THUMBPRINT_SIZE + 1];
     struct buffer key = new_key();
 
-    (void)state;
     assert_int_equal(jws_thumbprint(buffer_view(&key), thumbprint, NULL), OK);
     assert_int_equal(jws_thumbprint(buffer_view(&key), again, NULL), OK);
     assert_string_equal(thumbprint, again);
@@ -187,13 +183,12 @@ static void test_jws__tokens_are_base64url(void **state)
     buffer_release(&key);
 }
 
-static void test_request__has_all_names(void **state)
+static void test_request__has_all_names(void **)
 {
     struct buffer key, request;
     const uint8_t *der;
     X509_REQ *read;
 
-    (void)state;
     buffer_init(&key, 4096);
     buffer_init(&request, 65536);
     assert_int_equal(tls_request_names("one.example two.example", &key, &request, NULL), OK);
@@ -213,14 +208,13 @@ static void test_request__has_all_names(void **state)
     buffer_release(&key);
 }
 
-static void test_order__is_due_with_a_third_of_the_time_left(void **state)
+static void test_order__is_due_with_a_third_of_the_time_left(void **)
 {
     uint64_t now_ms = tls_clock_ms();
     struct test_identity identity; /* For localhost, for five years. */
     struct acme_record held;
     struct test_ca ca;
 
-    (void)state;
     test_ca_make(&ca, CLUSTER);
     test_identity_make(&identity, &ca, CLUSTER, 1);
     held = (struct acme_record){.text = buffer_view(&identity.certificate),
@@ -238,7 +232,7 @@ static void test_order__is_due_with_a_third_of_the_time_left(void **state)
 }
 
 /* The example of RFC 9773, 4.1: DER begins its serial number with a zero. */
-static void test_id__is_the_key_of_the_authority_and_the_serial_number(void **state)
+static void test_id__is_the_key_of_the_authority_and_the_serial_number(void **)
 {
     static const uint8_t key_id[] = {0x69, 0x88, 0x5b, 0x6b, 0x87, 0x46, 0x40, 0x41, 0xe1, 0xb3,
                                      0x7b, 0x84, 0x7b, 0xa0, 0xae, 0x2c, 0xde, 0x01, 0xc8, 0xd4};
@@ -249,7 +243,6 @@ static void test_id__is_the_key_of_the_authority_and_the_serial_number(void **st
     char id[JWS_ID_MAX], *text = NULL;
     long size;
 
-    (void)state;
     authority->keyid = ASN1_OCTET_STRING_new();
     assert_true(ASN1_OCTET_STRING_set(authority->keyid, key_id, sizeof key_id) &&
                 X509_set_version(leaf, X509_VERSION_3) && X509_set_pubkey(leaf, key) &&

@@ -35,10 +35,8 @@ struct fixture {
     bool only_asks, is_done, is_closed;
 };
 
-static bool is_own(void *data, const struct sockaddr *address)
+static bool is_own(void *, const struct sockaddr *)
 {
-    (void)data;
-    (void)address;
     return false;
 }
 

@@ -17,11 +17,10 @@ static struct tls_period period_of(unsigned days)
     return (struct tls_period){BEGINS_MS / 1000, (int64_t)((BEGINS_MS + days * DAY_MS) / 1000)};
 }
 
-static void test_pause__grows_with_each_failure(void **state)
+static void test_pause__grows_with_each_failure(void **)
 {
     const struct tls_period day = period_of(1), months = period_of(90);
 
-    (void)state;
     assert_int_equal(schedule_pause_ms(0, NULL, 0), 0);
     assert_int_equal(schedule_pause_ms(1, NULL, 0), MINUTE_MS);
     assert_int_equal(schedule_pause_ms(2, NULL, 0), 10 * MINUTE_MS);
@@ -33,9 +32,8 @@ static void test_pause__grows_with_each_failure(void **state)
     assert_int_equal(schedule_pause_ms(50, &months, BEGINS_MS + 99 * DAY_MS), DAY_MS);
 }
 
-static void test_pause__leaves_a_try_just_before_the_end(void **state)
+static void test_pause__leaves_a_try_just_before_the_end(void **)
 {
-    (void)state;
     for (size_t i = 0; i < sizeof lifetimes / sizeof lifetimes[0]; i++) {
         const struct tls_period held = period_of(lifetimes[i]);
         uint64_t ends_ms = (uint64_t)held.ends_s * 1000, last_ms = 0;
@@ -52,9 +50,8 @@ static void test_pause__leaves_a_try_just_before_the_end(void **state)
     }
 }
 
-static void test_renewal__is_in_the_window_and_before_any_warning(void **state)
+static void test_renewal__is_in_the_window_and_before_any_warning(void **)
 {
-    (void)state;
     for (size_t i = 0; i < sizeof lifetimes / sizeof lifetimes[0]; i++) {
         const struct tls_period held = period_of(lifetimes[i]);
         uint64_t tenth_ms = lifetimes[i] * DAY_MS / 10;
@@ -81,11 +78,10 @@ static bool read_window(const char *start, const char *end, struct advice *advic
     return is_read;
 }
 
-static void test_advice__needs_a_window_that_ends_after_it_begins(void **state)
+static void test_advice__needs_a_window_that_ends_after_it_begins(void **)
 {
     struct advice advice = {};
 
-    (void)state;
     assert_true(
         read_window("2026-01-01T00:00:00Z", "2026-01-01T02:00:00.000000001+01:00", &advice));
     assert_false(read_window("2026-01-02T00:00:00Z", "2026-01-02T00:00:00Z", &advice));
@@ -97,9 +93,8 @@ static void test_advice__needs_a_window_that_ends_after_it_begins(void **state)
     assert_int_equal(advice.ends_ms, BEGINS_MS + HOUR_MS);
 }
 
-static void test_advice__is_asked_for_as_the_authority_wants(void **state)
+static void test_advice__is_asked_for_as_the_authority_wants(void **)
 {
-    (void)state;
     assert_int_equal(schedule_advice_pause_ms(0), 6 * HOUR_MS);
     assert_int_equal(schedule_advice_pause_ms(1000), MINUTE_MS);
     assert_int_equal(schedule_advice_pause_ms(HOUR_MS), HOUR_MS);

@@ -140,7 +140,7 @@ static void test_blocking__uses_no_proxy_for_this_machine(void **state)
 }
 
 /* The rows follow httpproxy of golang.org/x/net, and CURLOPT_NOPROXY where that accepts more. */
-static void test_no_proxy__accepts_the_forms_of_go_and_curl(void **state)
+static void test_no_proxy__accepts_the_forms_of_go_and_curl(void **)
 {
     static const struct {
         const char *list, *url;
@@ -170,7 +170,6 @@ static void test_no_proxy__accepts_the_forms_of_go_and_curl(void **state)
         {". *. :5000 [ /", "http://a.example:5000", false},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct url_place server;
 

@@ -3,7 +3,7 @@
 
 #define MIB ((size_t)1024 * 1024)
 
-static void test_buffer_limits__follow_the_memory_within_bounds(void **state)
+static void test_buffer_limits__follow_the_memory_within_bounds(void **)
 {
     static const struct {
         const char *name;
@@ -19,7 +19,6 @@ static void test_buffer_limits__follow_the_memory_within_bounds(void **state)
         {"huge", 1048576, 64, 2048, 256},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct buffer_limits limits = buffer_limits_of(rows[i].memory_mib * MIB, rows[i].n_workers);
 

@@ -38,12 +38,11 @@ static void expect_error(const char *text, const char *line, const char *words)
     }
 }
 
-static void test_config__defaults_are_a_node_on_loopback(void **state)
+static void test_config__defaults_are_a_node_on_loopback(void **)
 {
     struct config config;
     struct reason why;
 
-    (void)state;
     assert_int_equal(load("", &config, &why), OK);
     assert_int_equal(config.workers, 0); /* Only a node that starts counts processors. */
     assert_int_equal(config_check(&config, &why), OK);
@@ -54,12 +53,11 @@ static void test_config__defaults_are_a_node_on_loopback(void **state)
     assert_true(config.workers >= 1);
 }
 
-static void test_config__each_type_is_read(void **state)
+static void test_config__each_type_is_read(void **)
 {
     struct config config;
     struct reason why;
 
-    (void)state;
     assert_int_equal(
         load("# a node\n"
              "data_dir: /tmp\nname: node-7\nlisten: 0.0.0.0:5000\n"
@@ -106,12 +104,11 @@ static void test_config__each_type_is_read(void **state)
     assert_int_equal(config.upload_idle_minutes, 5);
 }
 
-static void test_config__names_where_others_reach_it(void **state)
+static void test_config__names_where_others_reach_it(void **)
 {
     struct config config;
     struct reason why;
 
-    (void)state;
     assert_int_equal(load("address: node-1.example\nlisten: 0.0.0.0:5000\n"
                           "join: {token: a, peers: ['node-2.example:5200']}\n",
                           &config, &why),
@@ -129,12 +126,11 @@ static void test_config__names_where_others_reach_it(void **state)
     expect_error("raft_listen: node-1.example:5100\n", ":1: ", "not an IP address");
 }
 
-static void test_config__open_is_a_boolean_or_loopback(void **state)
+static void test_config__open_is_a_boolean_or_loopback(void **)
 {
     struct config config;
     struct reason why;
 
-    (void)state;
     assert_int_equal(load("open: loopback\nlisten: 0.0.0.0:5000\n", &config, &why), OK);
     assert_int_equal(config_check(&config, &why), OK);
     assert_int_equal(config.open, OPEN_LOOPBACK);
@@ -143,12 +139,11 @@ static void test_config__open_is_a_boolean_or_loopback(void **state)
     expect_error("open: Loopback\n", ":1: ", "or loopback");
 }
 
-static void test_config__values_are_those_of_yaml(void **state)
+static void test_config__values_are_those_of_yaml(void **)
 {
     struct config config;
     struct reason why;
 
-    (void)state;
     assert_int_equal(load("---\nopen: True\nworkers: 0x4\nname: 007\nlisten: &a 127.0.0.1:7\n"
                           "advertise: *a\njoin: {token: 1e3}\njoin: {peers: ['[::1]:1']}\n---\n",
                           &config, &why),
@@ -161,12 +156,11 @@ static void test_config__values_are_those_of_yaml(void **state)
     assert_int_equal(config.join_peers.n, 1);
 }
 
-static void test_config__values_have_the_spellings_of_options(void **state)
+static void test_config__values_have_the_spellings_of_options(void **)
 {
     struct config config;
     struct reason why;
 
-    (void)state;
     assert_int_equal(load("open: yes\nscrub_rate: 10Mi\nquarantine_days: 1y\n"
                           "join: {token: x, votes: No, peers: 10.0.0.1:1}\n",
                           &config, &why),
@@ -178,12 +172,11 @@ static void test_config__values_have_the_spellings_of_options(void **state)
     assert_int_equal(config.join_peers.n, 1);
 }
 
-static void test_config__what_clients_see_of_the_http_server(void **state)
+static void test_config__what_clients_see_of_the_http_server(void **)
 {
     struct config config;
     struct reason why;
 
-    (void)state;
     assert_int_equal(load("", &config, &why), OK);
     assert_int_equal(config.http_idle_seconds, 620);
     assert_string_equal(config.http_prefix, "");
@@ -223,12 +216,11 @@ static void expect_unfit(const char *text, const char *words)
     }
 }
 
-static void test_config__a_certificate_comes_from_one_place(void **state)
+static void test_config__a_certificate_comes_from_one_place(void **)
 {
     struct config config;
     struct reason why;
 
-    (void)state;
     assert_int_equal(load("acme:\n  directory: https://ca.example/dir\n  email: a@b.example\n"
                           "  names: [one.example, two.example]\n  listen: 0.0.0.0:80\n",
                           &config, &why),
@@ -248,9 +240,8 @@ static void test_config__a_certificate_comes_from_one_place(void **state)
                  "remove one");
 }
 
-static void test_config__errors_name_line_and_key(void **state)
+static void test_config__errors_name_line_and_key(void **)
 {
-    (void)state;
     expect_error("workers: 2\nlissten: 127.0.0.1:1\n", ":2: ", "lissten");
     expect_error("workers: 2\nlissten: 127.0.0.1:1\n", "the valid keys are: ", "raft_listen");
     expect_error("open: true\n\nopen: false\n", ":3: ", "open: is given twice");
@@ -284,12 +275,11 @@ static void test_config__errors_name_line_and_key(void **state)
     expect_error("join:\n  tokn: x\n", ":2: ", "did you mean join.token?");
 }
 
-static void test_config__missing_directory_and_file_are_named(void **state)
+static void test_config__missing_directory_and_file_are_named(void **)
 {
     struct config config;
     struct reason why;
 
-    (void)state;
     assert_int_equal(load("name: n\ndata_dir: /nonexistent/caisson\n", &config, &why),
                      ERROR_INVALID);
     assert_non_null(strstr(why.text, ":2: data_dir: directory /nonexistent/caisson"));
@@ -299,12 +289,11 @@ static void test_config__missing_directory_and_file_are_named(void **state)
     assert_non_null(strstr(why.text, "/nonexistent.yaml"));
 }
 
-static void test_config__what_belongs_together_is_checked(void **state)
+static void test_config__what_belongs_together_is_checked(void **)
 {
     struct config config;
     struct reason why;
 
-    (void)state;
     assert_int_equal(load("tls:\n  certificate: /dev/null\n", &config, &why), OK);
     assert_int_equal(config_check(&config, &why), ERROR_INVALID);
     assert_non_null(strstr(why.text, "tls.key"));
@@ -325,13 +314,12 @@ static void note_change(void *data, const char *key, bool is_live)
     snprintf(text + size, 200 - size, "%s%s ", key, is_live ? "!" : "");
 }
 
-static void test_changes__what_a_running_node_takes_over(void **state)
+static void test_changes__what_a_running_node_takes_over(void **)
 {
     struct config running, fresh;
     struct reason why;
     char told[200] = "";
 
-    (void)state;
     assert_int_equal(load("listen: 127.0.0.1:5000\nlog_level: info\n", &running, &why), OK);
     assert_int_equal(load("listen: 127.0.0.1:5000\n", &fresh, &why), OK);
     config_compare(&running, &fresh, note_change, told);

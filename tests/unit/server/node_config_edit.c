@@ -24,9 +24,8 @@ static void expect(const char *before, const char *key, const char *value, const
     buffer_release(&text);
 }
 
-static void test_config_edit__only_the_value_changes(void **state)
+static void test_config_edit__only_the_value_changes(void **)
 {
-    (void)state;
     expect("# Ours\nlisten: 127.0.0.1:5000 # inside\n\nname: a\n", "listen", "0.0.0.0:5000",
            "# Ours\nlisten: 0.0.0.0:5000 # inside\n\nname: a\n");
     expect("listen:   '127.0.0.1:5000'", "listen", "10.0.0.1:5000", "listen:   10.0.0.1:5000");
@@ -39,9 +38,8 @@ static void test_config_edit__only_the_value_changes(void **state)
            "# listen: x\ntls:\n  listen: y\nlisten: 1.2.3.4:5\n");
 }
 
-static void test_config_edit__files_as_editors_save_them(void **state)
+static void test_config_edit__files_as_editors_save_them(void **)
 {
-    (void)state;
     expect("\xef\xbb\xbf# M\xc3\xbcnchen\r\nlisten: 127.0.0.1:5000\r\nname: a\r\n", "listen",
            "10.0.0.1:5000", "\xef\xbb\xbf# M\xc3\xbcnchen\r\nlisten: 10.0.0.1:5000\r\nname: a\r\n");
     expect("\xef\xbb\xbfname: a\r\n# Ende", "advertise", "10.0.0.1:5000",
@@ -50,9 +48,8 @@ static void test_config_edit__files_as_editors_save_them(void **state)
     expect("name: a", "advertise", "10.0.0.1:5000", "name: a\nadvertise: 10.0.0.1:5000");
 }
 
-static void test_config_edit__a_new_key_gets_a_line(void **state)
+static void test_config_edit__a_new_key_gets_a_line(void **)
 {
-    (void)state;
     expect("", "name", "a", "name: a\n");
     expect("# Only a comment", "name", "a", "# Only a comment\nname: a");
     expect("name: a # ours\ntls:\n  key: k\n  certificate: c\n", "advertise", "1.2.3.4:5",
@@ -62,7 +59,7 @@ static void test_config_edit__a_new_key_gets_a_line(void **state)
            "  listen: x\n  name: b\n  advertise: y\n...\n");
 }
 
-static void test_config_edit__refusals_change_nothing(void **state)
+static void test_config_edit__refusals_change_nothing(void **)
 {
     static const char *const texts[] = {"{name: a}\n",
                                         "- a\n",
@@ -71,7 +68,6 @@ static void test_config_edit__refusals_change_nothing(void **state)
                                         "advertise: &a y\nlisten: *a\n",
                                         "listen: &a y\nadvertise: *a\n"};
 
-    (void)state;
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         struct reason why = {""};
         struct buffer text;
@@ -85,7 +81,7 @@ static void test_config_edit__refusals_change_nothing(void **state)
     }
 }
 
-static void test_config_edit__a_list_leaves_the_rest_of_its_section(void **state)
+static void test_config_edit__a_list_leaves_the_rest_of_its_section(void **)
 {
     static const char *const cases[][2] = {
         {"name: a\n", "name: a\njoin: {peers: [n]}\n"},
@@ -100,7 +96,6 @@ static void test_config_edit__a_list_leaves_the_rest_of_its_section(void **state
         {"join: {peers: [a]}\njoin: {token: t}\n", "join: {peers: [n]}\njoin: {token: t}\n"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct reason why;
         struct buffer text;

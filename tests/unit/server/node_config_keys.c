@@ -50,9 +50,8 @@ static void expect_refused(const struct config_key *key, uint64_t value)
     assert_non_null(strstr(why.text, limits));
 }
 
-static void test_config_keys__numbers_have_limits(void **state)
+static void test_config_keys__numbers_have_limits(void **)
 {
-    (void)state;
     for (const struct config_key *key = config_keys; key->name != NULL; key++) {
         if (key->type != KEY_UINT && key->type != KEY_SIZE) {
             assert_true(key->least == 0 && key->most == 0);
@@ -76,16 +75,14 @@ static void test_config_keys__numbers_have_limits(void **state)
 
 static struct buffer manual;
 
-static int read_manual(void **state)
+static int read_manual(void **)
 {
-    (void)state;
     manual_read("docs/reference/configuration.md", &manual);
     return 0;
 }
 
-static int release_manual(void **state)
+static int release_manual(void **)
 {
-    (void)state;
     buffer_release(&manual);
     return 0;
 }
@@ -110,9 +107,8 @@ static struct bytes find_row(const char *name, struct bytes *last)
     return BYTES_NONE;
 }
 
-static void test_config_keys__the_manual_has_each_with_its_default(void **state)
+static void test_config_keys__the_manual_has_each_with_its_default(void **)
 {
-    (void)state;
     for (const struct config_key *key = config_keys; key->name != NULL; key++) {
         struct bytes last = BYTES_NONE;
 
@@ -126,11 +122,10 @@ static void test_config_keys__the_manual_has_each_with_its_default(void **state)
     }
 }
 
-static void test_config_keys__the_manual_lists_those_that_need_no_restart(void **state)
+static void test_config_keys__the_manual_lists_those_that_need_no_restart(void **)
 {
     struct bytes text = manual_section(&manual, "\n## Changes without a restart\n");
 
-    (void)state;
     for (const struct config_key *key = config_keys; key->name != NULL; key++) {
         if (manual_names(text, key->name) != key->is_live) {
             fail_msg("docs/reference/configuration.md, \"Changes without a restart\": %s %s",

@@ -7,16 +7,14 @@
 
 static struct test_directory scratch;
 
-static int make_room(void **state)
+static int make_room(void **)
 {
-    (void)state;
     test_directory_make(&scratch);
     return 0;
 }
 
-static int remove_room(void **state)
+static int remove_room(void **)
 {
-    (void)state;
     test_directory_remove(&scratch);
     return 0;
 }
@@ -54,11 +52,10 @@ static unsigned all_cpus(void)
     return cpus_available(scratch.path);
 }
 
-static void test_cpus__a_quota_of_version_2_counts(void **state)
+static void test_cpus__a_quota_of_version_2_counts(void **)
 {
     unsigned all = all_cpus();
 
-    (void)state;
     put("/proc/self/cgroup", "0::/system.slice/caisson.service\n");
     put("/proc/self/mountinfo", OTHERS MOUNT_TWO("/"));
     put("/sys/fs/cgroup/system.slice/caisson.service/cpu.max", "max 100000\n");
@@ -72,9 +69,8 @@ static void test_cpus__a_quota_of_version_2_counts(void **state)
     assert_int_equal(cpus_available(scratch.path), 1);
 }
 
-static void test_cpus__a_container_sees_its_group_as_the_root(void **state)
+static void test_cpus__a_container_sees_its_group_as_the_root(void **)
 {
-    (void)state;
     put("/proc/self/cgroup", "0::/\n");
     put("/proc/self/mountinfo", MOUNT_TWO("/") OTHERS);
     put("/sys/fs/cgroup/cpu.max", "100000 100000\n");
@@ -84,11 +80,10 @@ static void test_cpus__a_container_sees_its_group_as_the_root(void **state)
     assert_int_equal(cpus_available(scratch.path), 1);
 }
 
-static void test_cpus__a_quota_of_version_1_counts(void **state)
+static void test_cpus__a_quota_of_version_1_counts(void **)
 {
     unsigned all = all_cpus();
 
-    (void)state;
     put("/proc/self/cgroup", "7:cpuset:/set\n4:cpu,cpuacct:/docker/ab12\n0::/unified\n");
     put("/proc/self/mountinfo", MOUNT_ONE("/docker/ab12") OTHERS);
     put("/sys/fs/cgroup/cpu,cpuacct/cpu.cfs_quota_us", "-1\n");
@@ -98,11 +93,10 @@ static void test_cpus__a_quota_of_version_1_counts(void **state)
     assert_int_equal(cpus_available(scratch.path), 1);
 }
 
-static void test_cpus__strange_files_are_no_limit(void **state)
+static void test_cpus__strange_files_are_no_limit(void **)
 {
     unsigned all = all_cpus();
 
-    (void)state;
     put("/proc/self/cgroup", "0\n:\nx:y\n0::/a");
     put("/proc/self/mountinfo", "\n - \n1 2 3 4 5 - cgroup2\n" MOUNT_TWO("/"));
     put("/sys/fs/cgroup/cpu.max", "");
@@ -113,12 +107,11 @@ static void test_cpus__strange_files_are_no_limit(void **state)
     assert_int_equal(cpus_available("/nowhere"), all);
 }
 
-static void test_cpus__affinity_counts(void **state)
+static void test_cpus__affinity_counts(void **)
 {
     cpu_set_t before, one;
     int first = 0;
 
-    (void)state;
     put("/proc/self/cgroup", "");
     assert_int_equal(sched_getaffinity(0, sizeof before, &before), 0);
     while (!CPU_ISSET(first, &before)) {

@@ -20,9 +20,8 @@ static struct {
     uv_poll_t other_poll;
 } trial;
 
-static void moved(struct curl_loop *curl)
+static void moved(struct curl_loop *)
 {
-    (void)curl;
 }
 
 static void uses_socket(CURL *easy, curl_socket_t fd, bool is_used)
@@ -53,11 +52,10 @@ static void listen_deaf(char url[32])
     snprintf(url, 32, "http://127.0.0.1:%d/", ntohs(address.sin_port));
 }
 
-static int start_connecting(void **state)
+static int start_connecting(void **)
 {
     char url[32];
 
-    (void)state;
     trial.is_used = false;
     trial.other = -1;
     trial.curl = (struct curl_loop){.moved = moved, .uses_socket = uses_socket};
@@ -90,18 +88,16 @@ static void cancel_and_close(void)
     close(trial.listener);
 }
 
-static void test_cancel__the_loop_keeps_no_closed_descriptor(void **state)
+static void test_cancel__the_loop_keeps_no_closed_descriptor(void **)
 {
-    (void)state;
     cancel_and_close();
 }
 
-static void test_connect__a_late_one_sends_its_request(void **state)
+static void test_connect__a_late_one_sends_its_request(void **)
 {
     int accepted;
     char request[4];
 
-    (void)state;
     assert_int_equal(close(accept(trial.listener, NULL, NULL)), 0); /* Makes room in the queue. */
     accepted = accept(trial.listener, NULL, NULL);
     while (poll(&(struct pollfd){.fd = accepted, .events = POLLIN}, 1, 10) == 0) {

@@ -4,13 +4,12 @@
 #include <sys/resource.h>
 
 /* Whatever the limit, all that clients can have open leaves room for the node's own files. */
-static void test_descriptors__leave_room_for_the_log(void **state)
+static void test_descriptors__leave_room_for_the_log(void **)
 {
     static const size_t limits[] = {1024, 4096, 65536, 1u << 20};
     unsigned n;
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof limits / sizeof limits[0]; i++) {
         for (n = 1; n <= 8; n++) {
             const struct connection_limits each = connection_limits_of(limits[i], n);
@@ -26,11 +25,10 @@ static void test_descriptors__leave_room_for_the_log(void **state)
     assert_true(connection_limits_of(20000, 1).clients >= 10000); /* I-19. */
 }
 
-static void test_descriptors__the_limit_is_raised(void **state)
+static void test_descriptors__the_limit_is_raised(void **)
 {
     struct rlimit before, after;
 
-    (void)state;
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
     before.rlim_cur = before.rlim_max < 512 ? before.rlim_max : 512;
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &before), 0);

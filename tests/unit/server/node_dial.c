@@ -51,12 +51,11 @@ static void answer(int fd, const char *request)
             strstr(request, " /moved ") != NULL ? "307 Moved" : "204 No Content", trial.url);
 }
 
-static void *serve(void *data)
+static void *serve(void *)
 {
     char request[1024];
     int fd;
 
-    (void)data;
     if (trial.sleep_ms > 0) {
         uv_sleep(trial.sleep_ms);
         close(accept(trial.deaf, NULL, NULL));
@@ -103,9 +102,8 @@ static void start(const char *second, unsigned sleep_ms)
     assert_int_equal(pthread_create(&trial.server, NULL, serve, NULL), 0);
 }
 
-static int stop(void **state)
+static int stop(void **)
 {
-    (void)state;
     shutdown(trial.living, SHUT_RDWR);
     shutdown(trial.deaf, SHUT_RDWR);
     pthread_join(trial.server, NULL);
@@ -162,9 +160,8 @@ static bool ask_with_alternative(void)
         (struct blocking_request){.connect_ms = CONNECT_MS, .has_alternative = true});
 }
 
-static void closed_cb(void *data)
+static void closed_cb(void *)
 {
-    (void)data;
 }
 
 static void answered_cb(struct outbound_request *request, enum error error,
@@ -225,12 +222,11 @@ static void expect_delay(bool (*ask)(void), uint64_t least_ms, uint64_t most_ms)
     assert_in_range(clock_monotonic_ms() - began_ms, least_ms, most_ms);
 }
 
-static void test_dial__a_dead_address_delays_only_the_first_connection(void **state)
+static void test_dial__a_dead_address_delays_only_the_first_connection(void **)
 {
     bool (*const clients[])(void) = {ask_on_loop, ask_with_alternative, ask_redirected,
                                      ask_directory};
 
-    (void)state;
     start(LIVING, 0);
     for (size_t i = 0; i < sizeof clients / sizeof clients[0]; i++) {
         note_address(trial.deaf, false);
@@ -240,20 +236,18 @@ static void test_dial__a_dead_address_delays_only_the_first_connection(void **st
     }
 }
 
-static void test_dial__a_slow_single_address_gets_a_second_try(void **state)
+static void test_dial__a_slow_single_address_gets_a_second_try(void **)
 {
-    (void)state;
     start("", DEAD_ADDRESS_MS + 300);
     assert_true(ask_blocking_with(
         (struct blocking_request){.connect_ms = CONNECT_MS, .patience_ms = CONNECT_MS}));
     assert_true(ask_with_alternative());
 }
 
-static void test_dial__a_single_dead_address_keeps_the_limits(void **state)
+static void test_dial__a_single_dead_address_keeps_the_limits(void **)
 {
     uint64_t began_ms = clock_monotonic_ms();
 
-    (void)state;
     start("", 0);
     for (int i = 0; i < 2; i++) {
         assert_false(ask_with_alternative());
@@ -265,9 +259,8 @@ static void test_dial__a_single_dead_address_keeps_the_limits(void **state)
                     2 * DEAD_ADDRESS_MS - 1);
 }
 
-static void test_dial__a_redirect_repeats_no_request(void **state)
+static void test_dial__a_redirect_repeats_no_request(void **)
 {
-    (void)state;
     start("", 0);
     note_address(trial.deaf, true);
     assert_false(send_redirected("DELETE", 200));
@@ -276,12 +269,11 @@ static void test_dial__a_redirect_repeats_no_request(void **state)
     assert_int_equal(trial.n_requests, 2);
 }
 
-static void test_dial__a_single_address_that_is_back_is_used(void **state)
+static void test_dial__a_single_address_that_is_back_is_used(void **)
 {
     struct sockaddr_in address;
     socklen_t size = sizeof address;
 
-    (void)state;
     start("", 0);
     fake_names_lead_to(LIVING, "");
     assert_int_equal(getsockname(trial.living, (struct sockaddr *)&address, &size), 0);
@@ -291,12 +283,11 @@ static void test_dial__a_single_address_that_is_back_is_used(void **state)
 }
 
 /* Responds to every other request, and closes the connection at the rest. */
-static void *serve_once(void *data)
+static void *serve_once(void *)
 {
     char request[1024];
     int fd;
 
-    (void)data;
     while ((fd = accept(trial.deaf, NULL, NULL)) >= 0) {
         while (read(fd, request, sizeof request) > 0 && ++trial.n_requests % 2 == 1) {
             dprintf(fd, "HTTP/1.1 204 No Content\r\n%s\r\n",
@@ -307,12 +298,11 @@ static void *serve_once(void *data)
     return NULL;
 }
 
-static void test_dial__a_change_is_not_sent_again_after_a_kept_connection_closes(void **state)
+static void test_dial__a_change_is_not_sent_again_after_a_kept_connection_closes(void **)
 {
     const struct blocking_request once = {.timeout_ms = CONNECT_MS, .sends_once = true};
     pthread_t thread;
 
-    (void)state;
     start("", 0);
     assert_int_equal(listen(trial.deaf, 8) | shutdown(trial.filler, SHUT_RDWR), 0);
     assert_int_equal(pthread_create(&thread, NULL, serve_once, NULL), 0);
@@ -393,12 +383,11 @@ static void test_dial__a_command_uses_an_address_that_is_ready(void **state)
 }
 
 /* The first address stays dead, and the second one accepts only after it seemed dead, too. */
-static void test_dial__a_command_uses_a_slow_address_if_there_is_no_other(void **state)
+static void test_dial__a_command_uses_a_slow_address_if_there_is_no_other(void **)
 {
     struct sockaddr_in address;
     int dead, filler = socket(AF_INET, SOCK_STREAM, 0);
 
-    (void)state;
     assert_int_equal(setenv("no_proxy", "*", 1) | unsetenv("http_proxy"), 0);
     start("", DEAD_ADDRESS_MS + 300);
     dead = listen_at("127.0.0.3", 0, &address);

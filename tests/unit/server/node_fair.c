@@ -146,11 +146,10 @@ static void take_turn(void)
     }
 }
 
-static void test_fair__many_connections_have_the_turns_of_one(void **state)
+static void test_fair__many_connections_have_the_turns_of_one(void **)
 {
     bool is_shared = false;
 
-    (void)state;
     for (unsigned round = 1; round <= 50; round++) {
         seed = round;
         for (unsigned step = 0; step < 200; step++) {

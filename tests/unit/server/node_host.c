@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-static void test_host_read__names_addresses_and_ports(void **state)
+static void test_host_read__names_addresses_and_ports(void **)
 {
     static const struct {
         const char *text;
@@ -36,7 +36,6 @@ static void test_host_read__names_addresses_and_ports(void **state)
     struct host host;
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof hosts / sizeof hosts[0]; i++) {
         if (!host_read(bytes_of_string(hosts[i].text), &host) || host.port != hosts[i].port ||
             host_is_address(&host) != hosts[i].is_address ||
@@ -46,7 +45,7 @@ static void test_host_read__names_addresses_and_ports(void **state)
     }
 }
 
-static void test_host_read__everything_else_is_refused(void **state)
+static void test_host_read__everything_else_is_refused(void **)
 {
     static const char *const bad[] = {
         "",          ".",        ":5000",     "a b",      "a/b",
@@ -59,7 +58,6 @@ static void test_host_read__everything_else_is_refused(void **state)
     struct host host;
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof bad / sizeof bad[0]; i++) {
         if (host_read(bytes_of_string(bad[i]), &host)) {
             fail_msg("'%s' was taken", bad[i]);
@@ -71,7 +69,7 @@ static void test_host_read__everything_else_is_refused(void **state)
     assert_false(host_read(bytes_of(text, 254), &host));
 }
 
-static void test_host_has_origin__the_same_host_and_port(void **state)
+static void test_host_has_origin__the_same_host_and_port(void **)
 {
     static const char *const same[][2] = {
         {"registry.example", "https://registry.example"},
@@ -87,7 +85,6 @@ static void test_host_has_origin__the_same_host_and_port(void **state)
     };
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof same / sizeof same[0]; i++) {
         if (!host_has_origin(bytes_of_string(same[i][0]), bytes_of_string(same[i][1]))) {
             fail_msg("%s and %s", same[i][0], same[i][1]);
@@ -95,7 +92,7 @@ static void test_host_has_origin__the_same_host_and_port(void **state)
     }
 }
 
-static void test_host_has_origin__strangers(void **state)
+static void test_host_has_origin__strangers(void **)
 {
     static const char *const others[][2] = {
         {"registry.example", "null"},
@@ -120,7 +117,6 @@ static void test_host_has_origin__strangers(void **state)
     };
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof others / sizeof others[0]; i++) {
         if (host_has_origin(bytes_of_string(others[i][0]), bytes_of_string(others[i][1]))) {
             fail_msg("%s and %s", others[i][0], others[i][1]);
@@ -128,7 +124,7 @@ static void test_host_has_origin__strangers(void **state)
     }
 }
 
-static void test_host_is_listed__names_of_etc_hosts(void **state)
+static void test_host_is_listed__names_of_etc_hosts(void **)
 {
     static const char hosts[] = "127.0.0.1\tlocalhost\n"
                                 "127.0.1.1 node-1.example  Node-1 # registry.example\n"
@@ -153,7 +149,6 @@ static void test_host_is_listed__names_of_etc_hosts(void **state)
     struct host host;
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof names / sizeof names[0]; i++) {
         assert_true(host_read(bytes_of_string(names[i].name), &host));
         if (host_is_listed(&host, bytes_of_string(hosts)) != names[i].is_listed) {

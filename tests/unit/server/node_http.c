@@ -131,11 +131,10 @@ static const struct route routes[] = {
 
 /* --- requests that must be refused ------------------------------------------------------------ */
 
-static void test_parser__each_smuggling_attempt_is_refused_and_closed(void **state)
+static void test_parser__each_smuggling_attempt_is_refused_and_closed(void **)
 {
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof http_corpus / sizeof http_corpus[0]; i++) {
         /* A smuggled second request must not be answered. */
         struct buffer request;
@@ -156,9 +155,8 @@ static void test_parser__each_smuggling_attempt_is_refused_and_closed(void **sta
 
 /* --- requests that must work ------------------------------------------------------------------ */
 
-static void test_server__pipelined_requests_are_answered_in_order(void **state)
+static void test_server__pipelined_requests_are_answered_in_order(void **)
 {
-    (void)state;
     talk(&server,
          "GET /hello HTTP/1.1\r\n" H "\r\n"
          "PUT /echo HTTP/1.1\r\n" H "Content-Length: 3\r\n\r\nabc"
@@ -191,7 +189,7 @@ static void test_server__pipelined_requests_are_answered_in_order(void **state)
     assert_true(bytes_ends_with(buffer_view(&answer), BYTES_LITERAL("close\r\n\r\nhello")));
 }
 
-static void test_server__bytes_one_by_one(void **state)
+static void test_server__bytes_one_by_one(void **)
 {
     const char *request = "PUT /echo HTTP/1.1\r\n" H
                           "Transfer-Encoding: chunked\r\nConnection: close\r\n\r\n"
@@ -199,7 +197,6 @@ static void test_server__bytes_one_by_one(void **state)
     int fd = http_client_open(&server), one = 1;
     size_t i;
 
-    (void)state;
     assert_int_equal(setsockopt(fd, 6 /* TCP */, 1 /* NODELAY */, &one, sizeof one), 0);
     buffer_clear(&answer);
     for (i = 0; request[i] != '\0'; i++) {
@@ -212,9 +209,8 @@ static void test_server__bytes_one_by_one(void **state)
     assert_answer("\r\n\r\nabcde");
 }
 
-static void test_server__http_1_0(void **state)
+static void test_server__http_1_0(void **)
 {
-    (void)state;
     talk(&server, "GET /pieces HTTP/1.0\r\n\r\n");
     assert_answer("Connection: close");
     assert_true(bytes_ends_with(buffer_view(&answer), BYTES_LITERAL("\r\n\r\none two")));
@@ -224,9 +220,8 @@ static void test_server__http_1_0(void **state)
     assert_int_equal(occurrences("Connection: keep-alive"), 1);
 }
 
-static void test_server__headers_of_answers(void **state)
+static void test_server__headers_of_answers(void **)
 {
-    (void)state;
     talk(&server, "GET /v2/a/blobs/c/x?q=1&p=2&q=a%2Bb+c HTTP/1.1\r\nHost: "
                   "localhost\r\nConnection: close\r\n\r\n");
     assert_answer("Docker-Distribution-API-Version: registry/2.0\r\n");
@@ -245,11 +240,10 @@ static void test_server__headers_of_answers(void **state)
     assert_answer("HTTP/1.1 403 ");
 }
 
-static void test_server__expect_continue(void **state)
+static void test_server__expect_continue(void **)
 {
     int fd = http_client_open(&server);
 
-    (void)state;
     buffer_clear(&answer);
     http_client_send(fd, BYTES_LITERAL("PUT /echo HTTP/1.1\r\n" H
                                        "Expect: 100-continue\r\nContent-Length: 3\r\n\r\n"));
@@ -267,11 +261,10 @@ static void test_server__expect_continue(void **state)
     assert_answer("HTTP/1.1 417 ");
 }
 
-static void test_server__an_early_answer_survives_the_unread_body(void **state)
+static void test_server__an_early_answer_survives_the_unread_body(void **)
 {
     struct buffer request;
 
-    (void)state;
     buffer_init(&request, 16u << 20);
     /* Small: dropped, and the connection goes on. */
     buffer_append_string(&request, "PUT /refuse HTTP/1.1\r\n" H "Content-Length: 100000\r\n\r\n");
@@ -299,11 +292,10 @@ static void test_server__an_early_answer_survives_the_unread_body(void **state)
     buffer_release(&request);
 }
 
-static void test_server__a_paused_sink_holds_the_client_back(void **state)
+static void test_server__a_paused_sink_holds_the_client_back(void **)
 {
     struct buffer request;
 
-    (void)state;
     buffer_init(&request, 16u << 20);
     buffer_append_string(&request, "PUT /count HTTP/1.1\r\n" H
                                    "Content-Length: 3000000\r\nConnection: close\r\n\r\n");
@@ -313,18 +305,16 @@ static void test_server__a_paused_sink_holds_the_client_back(void **state)
     buffer_release(&request);
 }
 
-static void test_server__a_short_answer_is_cut_not_completed(void **state)
+static void test_server__a_short_answer_is_cut_not_completed(void **)
 {
-    (void)state;
     talk(&server, "GET /short HTTP/1.1\r\n" H "\r\nGET /hello HTTP/1.1\r\n" H "\r\n");
     assert_int_equal(occurrences("hello"), 0);
 }
 
-static void test_server__chunk_extensions_are_ignored(void **state)
+static void test_server__chunk_extensions_are_ignored(void **)
 {
     struct buffer request;
 
-    (void)state;
     talk(&server, "PUT /echo HTTP/1.1\r\n" H "Transfer-Encoding: chunked\r\n\r\n"
                   "3;a=b\r\nabc\r\n2;c;d=\"e; 9\"\r\nde\r\n0;last\r\n\r\n"
                   "GET /hello HTTP/1.1\r\n" H "Connection: close\r\n\r\n");
@@ -355,18 +345,16 @@ static void test_server__chunk_extensions_are_ignored(void **state)
     buffer_release(&request);
 }
 
-static void test_server__methods_are_written_in_capitals(void **state)
+static void test_server__methods_are_written_in_capitals(void **)
 {
-    (void)state;
     talk(&server, "patch /hello HTTP/1.1\r\n" H "\r\nGET /hello HTTP/1.1\r\n" H "\r\n");
     assert_true(bytes_starts_with(buffer_view(&answer), BYTES_LITERAL("HTTP/1.1 501 ")));
     assert_answer("in upper case");
     assert_int_equal(occurrences("HTTP/1.1 "), 1);
 }
 
-static void test_server__an_empty_expectation_is_none(void **state)
+static void test_server__an_empty_expectation_is_none(void **)
 {
-    (void)state;
     talk(&server,
          "PUT /echo HTTP/1.1\r\n" H "Expect:\r\nContent-Length: 3\r\nConnection: close\r\n\r\nabc");
     assert_answer("\r\n\r\nabc");
@@ -374,12 +362,11 @@ static void test_server__an_empty_expectation_is_none(void **state)
 
 /* --- clients that leave or stall -------------------------------------------------------------- */
 
-static void test_server__a_body_cut_short_ends_the_sink(void **state)
+static void test_server__a_body_cut_short_ends_the_sink(void **)
 {
     struct linger reset = {.l_onoff = 1, .l_linger = 0};
     int fd = http_client_open(&server), begun = atomic_load(&sinks_begun), i;
 
-    (void)state;
     /* With a reset. */
     atomic_store(&sink_ended, 0);
     http_client_send(fd, BYTES_LITERAL("PUT /count HTTP/1.1\r\n" H "Content-Length: 9\r\n\r\nabc"));
@@ -419,17 +406,15 @@ static void test_server__a_body_cut_short_ends_the_sink(void **state)
 
 /* --- set up ----------------------------------------------------------------------------------- */
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-    (void)state;
     buffer_init(&answer, 64u << 20);
     http_server_start(&server, routes, NULL, true);
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-    (void)state;
     http_server_stop(&server);
     buffer_release(&answer);
     return 0;

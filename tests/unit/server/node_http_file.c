@@ -105,11 +105,10 @@ static const struct route routes[] = {
 
 /* --- tests ------------------------------------------------------------------------------------ */
 
-static void test_server__a_file_arrives_whole(void **state)
+static void test_server__a_file_arrives_whole(void **)
 {
     const char *body;
 
-    (void)state;
     talk(&server, "GET /file HTTP/1.1\r\n" H "\r\nHEAD /file HTTP/1.1\r\n" H
                   "\r\nGET /hello HTTP/1.1\r\nConnection: close\r\n" H "\r\n");
     body = strstr(buffer_string(&answer), "\r\n\r\n") + 4;
@@ -136,9 +135,8 @@ static void wait_for_releases(unsigned n)
     assert_int_equal(atomic_load(&check_releases), n);
 }
 
-static void test_server__a_file_that_is_not_in_memory_arrives_whole(void **state)
+static void test_server__a_file_that_is_not_in_memory_arrives_whole(void **)
 {
-    (void)state;
     /* Pages that a socket still refers to would stay, hence a file of its own. */
     assert_int_equal(fsync(cold_fd), 0);
     assert_int_equal(posix_fadvise(cold_fd, 0, 0, POSIX_FADV_DONTNEED), 0);
@@ -148,12 +146,11 @@ static void test_server__a_file_that_is_not_in_memory_arrives_whole(void **state
     assert_true(page_cache_holds(cold_fd, 0, FILE_SIZE));
 }
 
-static void test_server__a_checked_file_leaves_only_as_far_as_it_is_good(void **state)
+static void test_server__a_checked_file_leaves_only_as_far_as_it_is_good(void **)
 {
     static const uint64_t bad[] = {0, CHUNK, 1u << 20, (2u << 20) + 1, FILE_SIZE - 1};
     unsigned i;
 
-    (void)state;
     atomic_store(&check_releases, 0);
     atomic_store(&checked, 0);
     atomic_store(&check_bad_at, UINT64_MAX);
@@ -173,20 +170,18 @@ static void test_server__a_checked_file_leaves_only_as_far_as_it_is_good(void **
     wait_for_releases(1 + i);
 }
 
-static void test_server__a_file_shorter_than_announced_is_cut(void **state)
+static void test_server__a_file_shorter_than_announced_is_cut(void **)
 {
-    (void)state;
     talk(&server, "GET /long HTTP/1.1\r\n" H "\r\nGET /hello HTTP/1.1\r\n" H "\r\n");
     assert_true(strspn(answer_body(), "b") <= FILE_SIZE);
     assert_int_equal(occurrences("hello"), 0);
 }
 
 /* A client that stops reading holds none of the file in memory, and gets all of it later. */
-static void test_server__a_client_that_reads_later_gets_it_all(void **state)
+static void test_server__a_client_that_reads_later_gets_it_all(void **)
 {
     int fds[8], i;
 
-    (void)state;
     atomic_store(&check_bad_at, UINT64_MAX);
     for (i = 0; i < 8; i++) {
         fds[i] = http_client_open(&server);
@@ -205,13 +200,12 @@ static void test_server__a_client_that_reads_later_gets_it_all(void **state)
 }
 
 /* A client that goes away in the middle: the check is released all the same. */
-static void test_server__a_client_that_leaves_a_file_behind(void **state)
+static void test_server__a_client_that_leaves_a_file_behind(void **)
 {
     unsigned before = atomic_load(&check_releases);
     int fd = http_client_open(&server);
     char first;
 
-    (void)state;
     http_client_send(fd, BYTES_LITERAL("GET /checked HTTP/1.1\r\n" H "\r\n"));
     assert_int_equal(recv(fd, &first, 1, 0), 1); /* It is being answered. */
     close(fd);                                   /* With bytes unread: a reset. */
@@ -224,7 +218,7 @@ static void block_pool(uv_work_t *work)
 }
 
 /* The last close of a large file without a name is slow. A pipe shows when its end is closed. */
-static void test_server__a_file_is_closed_in_the_pool(void **state)
+static void test_server__a_file_is_closed_in_the_pool(void **)
 {
     static uv_work_t blockers[1024]; /* As many as the pool can have threads. */
     const size_t n = sizeof blockers / sizeof blockers[0];
@@ -233,7 +227,6 @@ static void test_server__a_file_is_closed_in_the_pool(void **state)
     uv_loop_t loop;
     sem_t may_end;
 
-    (void)state;
     CHECK(pipe(ends) == 0 && sem_init(&may_end, 0, 0) == 0 && uv_loop_init(&loop) == 0);
     other_end = (struct pollfd){.fd = ends[0], .events = POLLIN};
     atomic_store(&taken_fd, ends[1]);
@@ -270,9 +263,8 @@ static int make_file(void)
     return fd;
 }
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-    (void)state;
     file_fd = make_file();
     cold_fd = make_file();
     buffer_init(&answer, 64u << 20);
@@ -280,9 +272,8 @@ static int set_up(void **state)
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-    (void)state;
     http_server_stop(&server);
     buffer_release(&answer);
     close(file_fd);

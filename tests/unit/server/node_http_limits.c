@@ -49,11 +49,10 @@ static const struct route routes[] = {
     {},
 };
 
-static void test_parser__limits(void **state)
+static void test_parser__limits(void **)
 {
     struct buffer request;
 
-    (void)state;
     buffer_init(&request, 1u << 20);
     buffer_append_string(&request, "GET /hello?");
     append_repeated(&request, "a", HTTP_TARGET_MAX);
@@ -126,13 +125,12 @@ static void talk_to_impatient(const struct http_listener_options *limits, const 
 }
 
 /* One short limit at a time: where the machine is slow, another one would strike first. */
-static void test_server__slow_clients_are_let_go(void **state)
+static void test_server__slow_clients_are_let_go(void **)
 {
     const struct http_listener_options header = {.header_ms = 200};
     /* Counts from the connection on, before the client has sent anything. */
     const struct http_listener_options body = {.body_ms = 200}, idle = {.idle_ms = 2000};
 
-    (void)state;
     talk_to_impatient(&header, "GET /hello HTTP/1.1\r\nX: ");
     assert_answer("HTTP/1.1 408 ");
     talk_to_impatient(&body, "PUT /echo HTTP/1.1\r\n" H "Content-Length: 9\r\n\r\nabc");
@@ -143,19 +141,17 @@ static void test_server__slow_clients_are_let_go(void **state)
 
 static struct http_server ending;
 
-static void end_with_patience(struct task *task)
+static void end_with_patience(struct task *)
 {
-    (void)task;
     http_listener_close(ending.listener, 60000, http_server_closed_cb, &ending);
 }
 
 /* Pools of clients keep connections that they do not look at. */
-static void test_server__who_keeps_an_idle_connection_does_not_hold_up_the_end(void **state)
+static void test_server__who_keeps_an_idle_connection_does_not_hold_up_the_end(void **)
 {
     uint64_t begun_ms;
     int fd;
 
-    (void)state;
     http_server_start(&ending, routes, &(struct http_listener_options){.idle_ms = 60000}, true);
     fd = http_client_open(&ending);
     http_client_send(fd, BYTES_LITERAL("GET /hello HTTP/1.1\r\n" H "\r\n"));
@@ -195,9 +191,8 @@ static int connect_to_ending(bool is_distant)
 }
 
 /* A client tries the next node after a refused connection, but fails after a reset. */
-static void test_server__a_closing_port_answers_everyone_who_has_connected(void **state)
+static void test_server__a_closing_port_answers_everyone_who_has_connected(void **)
 {
-    (void)state;
     assert_int_equal(uv_sem_init(&may_end, 0), 0);
     for (int is_distant = 0; is_distant <= 1; is_distant++) {
         int fds[20], late;
@@ -230,7 +225,7 @@ static void test_server__a_closing_port_answers_everyone_who_has_connected(void 
 
 /* What the server does when an exchange is over, closing or waiting for the next, does not cut what
  * the client still takes: longer than the server lingers, and than a connection may be idle. */
-static void test_server__who_takes_an_answer_slowly_gets_all_of_it(void **state)
+static void test_server__who_takes_an_answer_slowly_gets_all_of_it(void **)
 {
     static const char *const requests[] = {
         "GET /large HTTP/1.1\r\nConnection: close\r\n" H "\r\n",
@@ -241,7 +236,6 @@ static void test_server__who_takes_an_answer_slowly_gets_all_of_it(void **state)
     int fds[2], size = 65536;
     uint8_t piece[4096];
 
-    (void)state;
     memset(&patient, 0, sizeof patient);
     http_server_start(&patient, routes, &limits, true);
     for (int i = 0; i < 2; i++) {
@@ -264,13 +258,12 @@ static void test_server__who_takes_an_answer_slowly_gets_all_of_it(void **state)
     http_server_stop(&patient);
 }
 
-static void test_server__over_the_limit_the_oldest_that_waits_goes(void **state)
+static void test_server__over_the_limit_the_oldest_that_waits_goes(void **)
 {
     const struct http_listener_options limits = {.connections_max = 2};
     static struct http_server small;
     int fds[3];
 
-    (void)state;
     memset(&small, 0, sizeof small);
     http_server_start(&small, routes, &limits, true);
     fds[0] = http_client_open(&small);
@@ -312,11 +305,10 @@ static int send_long_token(const char *until)
     return fd;
 }
 
-static void test_server__few_long_tokens_are_held_at_once(void **state)
+static void test_server__few_long_tokens_are_held_at_once(void **)
 {
     int fds[100];
 
-    (void)state;
     for (size_t i = 0; i < 100; i++) {
         fds[i] = send_long_token("100 Continue\r\n\r\n");
     }
@@ -333,30 +325,27 @@ static void test_server__few_long_tokens_are_held_at_once(void **state)
     }
 }
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-    (void)state;
     buffer_init(&answer, 64u << 20);
     http_server_start(&server, routes, NULL, true);
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-    (void)state;
     http_server_stop(&server);
     buffer_release(&answer);
     return 0;
 }
 
-static void test_server__who_sends_too_many_requests_waits(void **state)
+static void test_server__who_sends_too_many_requests_waits(void **)
 {
     static struct http_server limited;
     struct buffer request, text;
     struct config config;
     struct reason why;
 
-    (void)state;
     config_init(&config);
     config.requests_per_network = 1;
     limited.worker.traffic = traffic_open("node-1");

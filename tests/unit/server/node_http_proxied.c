@@ -40,7 +40,7 @@ static const struct route routes[] = {
     {},
 };
 
-static void test_balancers__each_health_check_gets_its_answer(void **state)
+static void test_balancers__each_health_check_gets_its_answer(void **)
 {
     static const char *const checks[] = {
         "GET / HTTP/1.1\r\n" H LAST,  /* AWS, Google Cloud, Azure, nginx */
@@ -53,7 +53,6 @@ static void test_balancers__each_health_check_gets_its_answer(void **state)
         "GET /registry/ HTTP/1.0\r\n\r\n",
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof checks / sizeof checks[0]; i++) {
         talk(&server, checks[i]);
         if (!bytes_starts_with(buffer_view(&answer), BYTES_LITERAL("HTTP/1.1 200 ")) ||
@@ -66,9 +65,8 @@ static void test_balancers__each_health_check_gets_its_answer(void **state)
     assert_answer("Content-Length: 6\r\n");
 }
 
-static void test_prefix__is_before_every_address_and_may_be_in_the_path(void **state)
+static void test_prefix__is_before_every_address_and_may_be_in_the_path(void **)
 {
-    (void)state;
     talk(&server, "POST /registry/v2/push?a=b HTTP/1.1\r\n" H "\r\n"
                   "POST /v2/push?a=b HTTP/1.1\r\n" H LAST);
     assert_int_equal(occurrences("\r\nLocation: /registry/v2/a/blobs/uploads/1\r\n"), 2);
@@ -85,9 +83,8 @@ static void test_prefix__is_before_every_address_and_may_be_in_the_path(void **s
     assert_int_equal(occurrences("HTTP/1.1 404 "), 2);
 }
 
-static void test_target__its_host_counts_before_the_header(void **state)
+static void test_target__its_host_counts_before_the_header(void **)
 {
-    (void)state;
     talk(&server, "POST http://Other.example:443/registry/v2/push HTTP/1.1\r\n" H "\r\n"
                   "POST http://other.example/v2/push HTTP/1.0\r\n\r\n");
     assert_answer("X-Host: Other.example:443\r\n");
@@ -95,7 +92,7 @@ static void test_target__its_host_counts_before_the_header(void **state)
     assert_int_equal(occurrences("X-Target: /v2/push\r\n"), 2);
 }
 
-static void test_challenge__names_the_scheme_that_the_client_used(void **state)
+static void test_challenge__names_the_scheme_that_the_client_used(void **)
 {
     static const struct {
         const char *headers, *scheme;
@@ -117,7 +114,6 @@ static void test_challenge__names_the_scheme_that_the_client_used(void **state)
         {"Forwarded: for=\"\\\r\n", "http"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++) {
         char request[300], wanted[100];
 
@@ -131,9 +127,8 @@ static void test_challenge__names_the_scheme_that_the_client_used(void **state)
     }
 }
 
-static void test_cors__listed_pages_may_read(void **state)
+static void test_cors__listed_pages_may_read(void **)
 {
-    (void)state;
     talk(&server, "OPTIONS /v2/push HTTP/1.1\r\n" H "Origin: https://ui.example\r\n"
                   "Sec-Fetch-Site: cross-site\r\nAccess-Control-Request-Method: GET\r\n"
                   "Access-Control-Request-Headers: authorization,accept\r\n" LAST);
@@ -152,7 +147,7 @@ static void test_cors__listed_pages_may_read(void **state)
     assert_int_equal(occurrences("Access-Control-Allow-Credentials"), 0);
 }
 
-static void test_cors__others_may_not_and_nobody_may_change_anything(void **state)
+static void test_cors__others_may_not_and_nobody_may_change_anything(void **)
 {
     static const char *const others[] = {"https://ui.example.evil.example",
                                          "https://ui.exampl",
@@ -162,7 +157,6 @@ static void test_cors__others_may_not_and_nobody_may_change_anything(void **stat
                                          "",
                                          "https://ui.example https://two.example"};
 
-    (void)state;
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
         char request[400];
 
@@ -184,22 +178,20 @@ static void test_cors__others_may_not_and_nobody_may_change_anything(void **stat
     assert_int_equal(occurrences("\"reason\":\"CROSS_SITE\""), 2);
 }
 
-static int set_up(void **state)
+static int set_up(void **)
 {
     const struct http_listener_options options = {
         .prefix = "/registry",
         .origins = "https://ui.example https://two.example",
         .has_token_login = true};
 
-    (void)state;
     buffer_init(&answer, 1u << 20);
     http_server_start(&server, routes, &options, true);
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-    (void)state;
     http_server_stop(&server);
     buffer_release(&answer);
     return 0;

@@ -13,7 +13,7 @@ static struct sockaddr_storage at(const char *text)
 }
 
 /* Every way to write "this machine" or "this network" is found out. */
-static void test_address_is_public__only_what_is_given_out(void **state)
+static void test_address_is_public__only_what_is_given_out(void **)
 {
     static const char *const inside[] = {"0.0.0.0:80",
                                          "10.1.2.3:80",
@@ -45,7 +45,6 @@ static void test_address_is_public__only_what_is_given_out(void **state)
                                           "[2606:4700::1]:80", "[::ffff:1.1.1.1]:80"};
     size_t i;
 
-    (void)state;
     for (i = 0; i < sizeof inside / sizeof inside[0]; i++) {
         struct sockaddr_storage address = at(inside[i]);
 
@@ -72,7 +71,7 @@ static bool has(const char *network, const char *address)
     return network_has(&parsed, (const struct sockaddr *)&where);
 }
 
-static void test_network__has_what_its_prefix_says(void **state)
+static void test_network__has_what_its_prefix_says(void **)
 {
     static const char *const bad[] = {"",           "10.0.0.0/33", "10.0.0.0/", "10.0.0/8",
                                       "10.0.0.0/x", "10.0.0.0/-1", "::/129",    "example.org"};
@@ -80,7 +79,6 @@ static void test_network__has_what_its_prefix_says(void **state)
     struct reason why;
     size_t i;
 
-    (void)state;
     assert_true(has("10.0.0.0/8", "10.255.0.1:80"));
     assert_false(has("10.0.0.0/8", "11.0.0.1:80"));
     assert_true(has("172.16.0.0/12", "172.31.0.1:80"));

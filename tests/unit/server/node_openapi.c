@@ -42,12 +42,11 @@ static unsigned served_methods(const char *pattern)
     return served;
 }
 
-static void test_openapi__describes_every_call_that_is_served(void **state)
+static void test_openapi__describes_every_call_that_is_served(void **)
 {
     json_t *document = openapi_document(), *paths = json_object_get(document, "paths");
     size_t i, k;
 
-    (void)state;
     for (i = 0; routes_of_clients[i] != NULL; i++) {
         const struct route *route;
 
@@ -65,13 +64,12 @@ static void test_openapi__describes_every_call_that_is_served(void **state)
     json_decref(document);
 }
 
-static void test_openapi__describes_nothing_else(void **state)
+static void test_openapi__describes_nothing_else(void **)
 {
     json_t *document = openapi_document(), *path;
     const char *pattern;
     size_t k;
 
-    (void)state;
     json_object_foreach(json_object_get(document, "paths"), pattern, path)
     {
         for (k = 0; k < METHODS_N; k++) {
@@ -110,13 +108,12 @@ static void check_references(const json_t *document, json_t *value)
     }
 }
 
-static void test_openapi__is_valid(void **state)
+static void test_openapi__is_valid(void **)
 {
     json_t *document = openapi_document(), *path, *names = json_object();
     const char *pattern;
     size_t k;
 
-    (void)state;
     check_references(document, document);
     json_object_foreach(json_object_get(document, "paths"), pattern, path)
     {
@@ -221,13 +218,12 @@ static void check_right(const json_t *paths, const char *page, const struct rout
     }
 }
 
-static void test_rights__are_those_of_the_router(void **state)
+static void test_rights__are_those_of_the_router(void **)
 {
     json_t *document = openapi_document();
     const char *page = rights_page(), *call;
     size_t i, k, n_served = 0, n_stated = 0;
 
-    (void)state;
     for (i = 0; routes_of_clients[i] != NULL; i++) {
         const struct route *route;
 

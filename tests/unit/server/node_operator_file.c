@@ -162,17 +162,15 @@ static void run_ca_history(unsigned seed)
     test_directory_remove(&scratch);
 }
 
-static void test_cas__are_always_those_of_the_files(void **state)
+static void test_cas__are_always_those_of_the_files(void **)
 {
-    (void)state;
     for (unsigned seed = 1; seed <= SEEDS_OF(12); seed++) {
         run_ca_history(seed);
     }
 }
 
-static void test_cas__of_a_text_are_parsed_once(void **state)
+static void test_cas__of_a_text_are_parsed_once(void **)
 {
-    (void)state;
     for (unsigned set = 0; set < 1u << N_CAS; set++) {
         enum error wanted = set != 0 ? OK : ERROR_INVALID;
         struct ca_store first, second;
@@ -280,9 +278,8 @@ static void run_read_history(unsigned seed)
     assert_int_equal(uv_loop_close(&loop), 0);
 }
 
-static void test_reads__are_fresh_and_do_not_wait_for_a_file_that_hangs(void **state)
+static void test_reads__are_fresh_and_do_not_wait_for_a_file_that_hangs(void **)
 {
-    (void)state;
     test_directory_make(&scratch);
     for (unsigned i = 0; i < N_FILES; i++) {
         snprintf(secrets[i].name, sizeof secrets[i].name, "s%u", i);

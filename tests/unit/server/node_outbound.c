@@ -6,18 +6,15 @@
 
 #include <string.h>
 
-static bool is_own(void *data, const struct sockaddr *address)
+static bool is_own(void *, const struct sockaddr *)
 {
-    (void)data;
-    (void)address;
     return false;
 }
 
-static bool is_port_5000(void *data, const struct sockaddr *address)
+static bool is_port_5000(void *, const struct sockaddr *address)
 {
     struct sockaddr_storage own;
 
-    (void)data;
     assert_int_equal(address_parse("10.1.2.3:5000", &own, NULL), OK);
     return address_is_same((const struct sockaddr *)&own, address);
 }
@@ -31,13 +28,12 @@ static enum error judge(const struct outbound_rules *rules, const char *text, st
     return outbound_judge(rules, (const struct sockaddr *)&address, why);
 }
 
-static void test_judge__private_addresses_need_the_setting(void **state)
+static void test_judge__private_addresses_need_the_setting(void **)
 {
     struct network network;
     struct outbound_rules rules = {.setting = "access_networks", .is_own = is_own};
     struct reason why;
 
-    (void)state;
     assert_int_equal(judge(&rules, "8.8.8.8:443", &why), OK);
     assert_int_equal(judge(&rules, "10.1.2.3:636", &why), ERROR_DENIED);
     assert_non_null(strstr(why.text, "access_networks"));
@@ -48,7 +44,7 @@ static void test_judge__private_addresses_need_the_setting(void **state)
     assert_int_equal(judge(&rules, "10.2.2.3:636", &why), ERROR_DENIED);
 }
 
-static void test_judge__own_ports_and_link_local_are_barred_in_any_network(void **state)
+static void test_judge__own_ports_and_link_local_are_barred_in_any_network(void **)
 {
     struct network networks[2];
     struct outbound_rules rules = {.setting = "access_networks",
@@ -57,7 +53,6 @@ static void test_judge__own_ports_and_link_local_are_barred_in_any_network(void 
                                    .is_own = is_port_5000};
     struct reason why;
 
-    (void)state;
     assert_int_equal(network_parse("0.0.0.0/0", &networks[0], &why), OK);
     assert_int_equal(network_parse("::/0", &networks[1], &why), OK);
     assert_int_equal(judge(&rules, "10.1.2.3:5000", &why), ERROR_DENIED);

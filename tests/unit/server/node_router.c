@@ -6,9 +6,8 @@
 #include "node/registry/registry.h"
 #include "tests/lib/test.h"
 
-static void handler(struct exchange *exchange)
+static void handler(struct exchange *)
 {
-    (void)exchange;
 }
 
 static const struct route blobs[] = {
@@ -117,12 +116,11 @@ static void test_router__refusals(void **state)
     assert_string_equal(allow, "GET, HEAD, PUT, DELETE");
 }
 
-static void test_router__rows_without_access_are_not_valid(void **state)
+static void test_router__rows_without_access_are_not_valid(void **)
 {
     struct route row = {HTTP_GET_, "/x", ACCESS_PUBLIC, handler};
     static const struct route *const all[] = {routes_manifests, routes_blobs, routes_internal};
 
-    (void)state;
     for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
         for (const struct route *route = all[i]; route->pattern != NULL; route++) {
             assert_true(route_is_valid(route));

@@ -207,14 +207,13 @@ static void expect_answer(int fd, const char *header)
 }
 
 /* A connection that was made just before the port closed is served, one that waits is closed. */
-static void test_worker__who_has_just_connected_gets_an_answer(void **state)
+static void test_worker__who_has_just_connected_gets_an_answer(void **)
 {
     struct stopping *stopping = stopping_open();
     struct sockaddr_in address = address_of(stopping);
     int new, used, late;
     char end;
 
-    (void)state;
     worker_start(&stopping->worker);
     new = connect_to(&address);
     used = connect_to(&address); /* Accepted after the other one. */
@@ -234,14 +233,13 @@ static void test_worker__who_has_just_connected_gets_an_answer(void **state)
     free(stopping);
 }
 
-static void test_worker__a_handler_without_a_client_holds_the_drain(void **state)
+static void test_worker__a_handler_without_a_client_holds_the_drain(void **)
 {
     struct stopping *stopping = stopping_open();
     struct sockaddr_in address = address_of(stopping);
     struct linger reset = {.l_onoff = 1, .l_linger = 0};
     int fd;
 
-    (void)state;
     worker_start(&stopping->worker);
     fd = connect_to(&address);
     assert_true(fd >= 0);
@@ -254,11 +252,10 @@ static void test_worker__a_handler_without_a_client_holds_the_drain(void **state
     free(stopping);
 }
 
-static void test_worker__a_copy_after_the_answer_holds_the_drain(void **state)
+static void test_worker__a_copy_after_the_answer_holds_the_drain(void **)
 {
     struct stopping *stopping = stopping_open();
 
-    (void)state;
     worker_start(&stopping->worker);
     stopping->task.run = copy_run;
     mailbox_post(&stopping->worker.mailbox, &stopping->task);

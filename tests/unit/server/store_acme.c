@@ -34,13 +34,12 @@ static void expect(struct catalog_fixture *fixture, enum acme_part part, const c
     catalog_read_end(&txn);
 }
 
-static void test_acme_put__the_account_stays_and_certificates_change(void **state)
+static void test_acme_put__the_account_stays_and_certificates_change(void **)
 {
     struct catalog_fixture fixture;
     struct acme_record record;
     struct catalog_txn txn;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_6);
     catalog_read(fixture.catalog, &txn);
@@ -56,11 +55,10 @@ static void test_acme_put__the_account_stays_and_certificates_change(void **stat
     fixture_end(&fixture);
 }
 
-static void test_acme_put__needs_its_level(void **state)
+static void test_acme_put__needs_its_level(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_5);
     assert_int_equal(put(&fixture, ACME_ACCOUNT, "thumb", "one"), ERROR_UNSUPPORTED);

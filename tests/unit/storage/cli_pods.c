@@ -41,11 +41,10 @@ static enum error read_text(struct bytes text, struct pods *pods, char images[64
     return error;
 }
 
-static void test_pods__every_encoding_gives_the_same(void **state)
+static void test_pods__every_encoding_gives_the_same(void **)
 {
     static const char text[] = LIST "\r\n" POD;
 
-    (void)state;
     for (unsigned form = 0; form < 12; form++) {
         size_t width = (size_t)1 << form / 4;
         bool is_big_endian = (form & 1) != 0, has_mark = (form & 2) != 0;
@@ -70,26 +69,24 @@ static void test_pods__every_encoding_gives_the_same(void **state)
     }
 }
 
-static void test_pods__a_list_that_is_cut_anywhere_is_a_fault(void **state)
+static void test_pods__a_list_that_is_cut_anywhere_is_a_fault(void **)
 {
     struct pods pods;
     char images[64];
 
-    (void)state;
     for (size_t size = 1; size < strlen(LIST); size++) {
         assert_int_equal(read_text(bytes_of(LIST, size), &pods, images), ERROR_INVALID);
     }
     assert_int_equal(pods.n_pods, 2);
 }
 
-static void test_pods__other_texts_are_refused(void **state)
+static void test_pods__other_texts_are_refused(void **)
 {
     static const char *const texts[] = {"apiVersion: v1", "[]", "{}}", "{\"items\":[1]}",
                                         "{\"items\":[}}", "{]"};
     struct pods pods;
     char images[64];
 
-    (void)state;
     for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
         assert_int_equal(read_text(bytes_of_string(texts[i]), &pods, images), ERROR_INVALID);
     }

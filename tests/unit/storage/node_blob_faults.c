@@ -27,14 +27,13 @@
 
 /* --- nodes that are down ---------------------------------------------------------------------- */
 
-static void test_down__two_of_three_take_a_push_and_the_third_catches_up(void **state)
+static void test_down__two_of_three_take_a_push_and_the_third_catches_up(void **)
 {
     uint8_t *data = random_content(BIG_SIZE);
     struct bytes content = bytes_of(data, BIG_SIZE);
     struct test_node *node = &cluster.nodes[2];
     char internal[64];
 
-    (void)state;
     memcpy(internal, node->internal, sizeof internal);
     node_stop(node);
     push_blob(0, "down", content);
@@ -48,12 +47,11 @@ static void test_down__two_of_three_take_a_push_and_the_third_catches_up(void **
     free(data);
 }
 
-static void test_down__one_of_three_refuses_and_the_same_put_works_later(void **state)
+static void test_down__one_of_three_refuses_and_the_same_put_works_later(void **)
 {
     struct bytes content = BYTES_LITERAL("waits for company");
     char location[512], digest[DIGEST_TEXT_MAX], internal[64];
 
-    (void)state;
     memcpy(internal, cluster.nodes[1].internal, sizeof internal);
     digest_text(content, digest);
     open_session(0, "alone", location);
@@ -66,12 +64,11 @@ static void test_down__one_of_three_refuses_and_the_same_put_works_later(void **
     assert_int_equal(count_holders(content), 2);
 }
 
-static void test_down__frozen_node_does_not_hold_up_a_push(void **state)
+static void test_down__frozen_node_does_not_hold_up_a_push(void **)
 {
     uint8_t *data = random_content(BIG_SIZE);
     struct bytes content = bytes_of(data, BIG_SIZE);
 
-    (void)state;
     push_blob(0, "warm", BYTES_LITERAL("so that connections are open"));
     freeze(2);
     push_blob(0, "frozen", content);
@@ -84,13 +81,12 @@ static void test_down__frozen_node_does_not_hold_up_a_push(void **state)
 
 /* Small content is sent whole, from memory. A node that is silent must not hold it up until a probe
  * tells that it is dead. */
-static void test_down__frozen_node_does_not_hold_up_small_pushes(void **state)
+static void test_down__frozen_node_does_not_hold_up_small_pushes(void **)
 {
     uint8_t *data = random_content(BLOB_TEST_SIZE / 2);
     struct bytes content = bytes_of(data, BLOB_TEST_SIZE / 2);
     uint64_t longest_ms = 0;
 
-    (void)state;
     push_blob(0, "warm", BYTES_LITERAL("so that connections are open"));
     freeze(2);
     for (unsigned i = 0; i < SMALL_PUSHES; i++) {
@@ -145,14 +141,13 @@ static void wait_for_pushes(struct pusher *pusher, unsigned n)
     }
 }
 
-static void test_down__node_that_dies_costs_small_pushes_no_error(void **state)
+static void test_down__node_that_dies_costs_small_pushes_no_error(void **)
 {
     struct pusher pusher = {.data = random_content(BLOB_TEST_SIZE / 2)};
     struct test_node *node = &cluster.nodes[2];
     char internal[64];
     uv_thread_t thread;
 
-    (void)state;
     memcpy(internal, node->internal, sizeof internal);
     assert_int_equal(uv_thread_create(&thread, push_until_enough, &pusher), 0);
     wait_for_pushes(&pusher, 3);
@@ -169,22 +164,20 @@ static void test_down__node_that_dies_costs_small_pushes_no_error(void **state)
     free(pusher.data);
 }
 
-static void thaw_later(void *data)
+static void thaw_later(void *)
 {
-    (void)data;
     usleep(6000000); /* After the first tries, which take four seconds, and before the end of the
                         second. */
     thaw();
 }
 
 /* As nodes of a busy machine may be: they seem dead, and are not. */
-static void test_down__nodes_that_were_silent_are_asked_again(void **state)
+static void test_down__nodes_that_were_silent_are_asked_again(void **)
 {
     struct bytes first = BYTES_LITERAL("so that connections are open");
     struct bytes content = BYTES_LITERAL("for nodes that are slow to answer");
     uv_thread_t thread;
 
-    (void)state;
     push_blob(0, "silent", first);
     wait_for_holders(first, 3); /* Without an open connection, a try fails sooner. */
     freeze(1);
@@ -208,13 +201,12 @@ static void set_replication(unsigned copies, unsigned write_quorum)
 }
 
 /* The one node that has the bytes of some uploads is removed between PATCH and PUT. */
-static void test_down__the_only_copy_of_an_upload_leaves_the_cluster(void **state)
+static void test_down__the_only_copy_of_an_upload_leaves_the_cluster(void **)
 {
     char locations[24][512], digest[DIGEST_TEXT_MAX], text[24];
     struct command_id id;
     struct buffer command;
 
-    (void)state;
     set_replication(1, 1);
     for (unsigned i = 0; i < 24; i++) {
         snprintf(text, sizeof text, "upload %u", i);
@@ -261,13 +253,12 @@ static unsigned copies_under_way(unsigned node)
 }
 
 /* One copy is wanted, and one node has it: the third one, which would not answer, is not asked. */
-static void test_push__known_content_goes_to_nobody_else(void **state)
+static void test_push__known_content_goes_to_nobody_else(void **)
 {
     struct bytes content = BYTES_LITERAL("one copy will do");
     unsigned holder = 0, copies;
     struct digest digest;
 
-    (void)state;
     set_replication(1, 1);
     push_blob(0, "known", content);
     digest_of(DIGEST_SHA256, content, &digest);
@@ -293,11 +284,10 @@ struct keep {
     uv_sem_t done;
 };
 
-static void keep_cb(struct replicate *request, enum error status, const struct reason *why)
+static void keep_cb(struct replicate *request, enum error status, const struct reason *)
 {
     struct keep *keep = container_of(request, struct keep, replicate);
 
-    (void)why;
     keep->status = status;
     uv_sem_post(&keep->done);
 }
@@ -334,14 +324,13 @@ static bool keep_content(unsigned node, struct bytes content)
     return keep.replicate.is_known;
 }
 
-static void test_manifest__copies_for_a_slow_node_are_bounded(void **state)
+static void test_manifest__copies_for_a_slow_node_are_bounded(void **)
 {
     const unsigned fit = COPIES_LATE_MAX / REPLICATE_SIZE_MAX;
     uint8_t *data = random_content(REPLICATE_SIZE_MAX);
     struct bytes content = bytes_of(data, REPLICATE_SIZE_MAX);
     unsigned copies;
 
-    (void)state;
     freeze(2);
     for (unsigned i = 0; i < fit + 4; i++) {
         data[0] = (uint8_t)i;
@@ -356,13 +345,12 @@ static void test_manifest__copies_for_a_slow_node_are_bounded(void **state)
 }
 
 /* Else the tag could have moved when the push fails for want of copies. */
-static void test_manifest__goes_ahead_to_the_log_when_others_suffice(void **state)
+static void test_manifest__goes_ahead_to_the_log_when_others_suffice(void **)
 {
     struct bytes content = BYTES_LITERAL("pushed again and again");
     struct test_node *node = &cluster.nodes[0];
     char internal[64], first[64];
 
-    (void)state;
     memcpy(internal, cluster.nodes[2].internal, sizeof internal);
     memcpy(first, node->internal, sizeof first);
     node_stop(&cluster.nodes[2]);
@@ -390,13 +378,12 @@ static void keep_three_run(struct task *task)
 }
 
 /* The second and the third push wait for the same job. */
-static void test_manifest__only_pushes_of_the_same_content_share_a_check(void **state)
+static void test_manifest__only_pushes_of_the_same_content_share_a_check(void **)
 {
     struct bytes good = BYTES_LITERAL("stays good"), bad = BYTES_LITERAL("gets damaged");
     struct test_node *node = &cluster.nodes[0];
     struct keep keeps[3] = {{.content = good}, {.content = good}, {.content = bad}};
 
-    (void)state;
     keep_content(0, good);
     keep_content(0, bad);
     wait_for_holders(good, 3);
@@ -419,22 +406,20 @@ static void test_manifest__only_pushes_of_the_same_content_share_a_check(void **
 
 /* --- owners and the log ----------------------------------------------------------------------- */
 
-static void test_down__owner_gone_is_an_unknown_upload(void **state)
+static void test_down__owner_gone_is_an_unknown_upload(void **)
 {
     char location[512];
 
-    (void)state;
     open_session(0, "gone", location);
     node_stop(&cluster.nodes[0]);
     assert_int_equal(ask_status(1, "PATCH", location, NULL, BYTES_LITERAL("x")), 404);
 }
 
-static void test_down__no_quorum_is_503_and_keeps_the_session(void **state)
+static void test_down__no_quorum_is_503_and_keeps_the_session(void **)
 {
     struct bytes content = BYTES_LITERAL("log without quorum");
     char location[512], digest[DIGEST_TEXT_MAX], target[512];
 
-    (void)state;
     digest_text(content, digest);
     open_session(0, "frozen", location);
     set_quorum(false);
@@ -447,13 +432,12 @@ static void test_down__no_quorum_is_503_and_keeps_the_session(void **state)
 }
 
 /* The log goes on to name this node, so that nothing else would find that the copy is missing. */
-static void test_repair__goes_on_while_pushes_keep_a_node_busy(void **state)
+static void test_repair__goes_on_while_pushes_keep_a_node_busy(void **)
 {
     struct bytes content = BYTES_LITERAL("missed"), pushed = BYTES_LITERAL("pushed meanwhile");
     struct digest digest;
     char internal[64];
 
-    (void)state;
     push_blob(1, "busy", pushed);
     wait_for_holders(pushed, 3);
     digest_of(DIGEST_SHA256, pushed, &digest);
@@ -469,14 +453,13 @@ static void test_repair__goes_on_while_pushes_keep_a_node_busy(void **state)
     assert_int_equal(count_holders(content), 3);
 }
 
-static void test_repair__a_lost_copy_is_told_when_there_is_a_quorum_again(void **state)
+static void test_repair__a_lost_copy_is_told_when_there_is_a_quorum_again(void **)
 {
     struct bytes content = BYTES_LITERAL("lost while the node was alone");
     struct repair_status before, now;
     char internal[NODES][64];
     struct digest digest;
 
-    (void)state;
     push_blob(0, "alone", content);
     wait_for_holders(content, 3);
     repair_status(cluster.nodes[0].content.repair, &before);
@@ -500,13 +483,12 @@ static void test_repair__a_lost_copy_is_told_when_there_is_a_quorum_again(void *
 }
 
 /* A certificate of another node is not the one that was asked for. */
-static void test_peers__another_nodes_certificate_is_refused(void **state)
+static void test_peers__another_nodes_certificate_is_refused(void **)
 {
     struct bytes content = BYTES_LITERAL("not to an impostor");
     char first[64], second[64], location[512], digest[DIGEST_TEXT_MAX];
     uint64_t id = cluster.nodes[1].id;
 
-    (void)state;
     memcpy(first, cluster.nodes[1].internal, sizeof first);
     memcpy(second, cluster.nodes[2].internal, sizeof second);
     digest_text(content, digest);

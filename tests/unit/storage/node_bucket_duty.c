@@ -61,12 +61,11 @@ static struct bucket bucket;
 void __wrap_control_status(struct control *control, struct consensus_status *out);
 bool __wrap_peers_is_far(struct peers *peers, uint64_t member);
 
-void __wrap_control_status(struct control *control, struct consensus_status *out)
+void __wrap_control_status(struct control *, struct consensus_status *out)
 {
     static const uint64_t troubles[128] = {
         ['D'] = BUCKET_SIGN_DOWN, ['N'] = BUCKET_SIGN_NO_DELETE, ['S'] = BUCKET_SIGN_SLOW};
 
-    (void)control;
     *out = (struct consensus_status){.id = SELF,
                                      .leader = row->leader,
                                      .role = row->leader == SELF ? ROLE_LEADER : ROLE_FOLLOWER,
@@ -82,22 +81,20 @@ void __wrap_control_status(struct control *control, struct consensus_status *out
     }
 }
 
-bool __wrap_peers_is_far(struct peers *peers, uint64_t member)
+bool __wrap_peers_is_far(struct peers *, uint64_t member)
 {
-    (void)peers;
     return member == row->far;
 }
 
 /* --- the node --------------------------------------------------------------------------------- */
 
 /* The catalog has one object that is due for deletion. */
-static int group_setup(void **state)
+static int group_setup(void **)
 {
     const struct bucket_record record = {text_of("images"), text_of("a"), text_of("http://[::1]:9"),
                                          text_of("eu"), .keep_deleted_ms = 3600000};
     const struct object_name name = {digest_of_text("layer"), 10};
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_7);
     MUST(command_bucket_put, ADMIN, &record, false);
     MUST(command_settings_put, ADMIN, text_of(""), &(struct replication_setting){3, 2, STORE_BOTH});
@@ -111,9 +108,8 @@ static int group_setup(void **state)
     return uv_loop_init(&worker.loop);
 }
 
-static int group_teardown(void **state)
+static int group_teardown(void **)
 {
-    (void)state;
     log_time_release(&log_time);
     fixture_end(&fixture);
     return uv_loop_close(&worker.loop);
@@ -135,9 +131,8 @@ static void begin(const struct row *next)
     bucket.remover = remover_open(&bucket);
 }
 
-static void closed_cb(void *data)
+static void closed_cb(void *)
 {
-    (void)data;
 }
 
 static void end(void)
@@ -147,9 +142,8 @@ static void end(void)
     uv_run(&worker.loop, UV_RUN_DEFAULT);
 }
 
-static void test_duty__passes_to_the_first_member_that_can_work(void **state)
+static void test_duty__passes_to_the_first_member_that_can_work(void **)
 {
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         begin(&rows[i]);
         EXPECT(row->name, bucket_is_on_duty(&bucket, &bucket.job, BUCKET_SIGN_DOWN),

@@ -5,12 +5,11 @@
 
 #define ID "0123456789abcdef0123456789abcdef"
 
-static void test_owner__only_the_whole_file_names_its_cluster(void **state)
+static void test_owner__only_the_whole_file_names_its_cluster(void **)
 {
     char id[OWNER_ID_SIZE], found[OWNER_ID_SIZE];
     struct buffer file;
 
-    (void)state;
     random_hex(id, OWNER_ID_SIZE / 2);
     buffer_init(&file, OWNER_FILE_MAX);
     owner_format(id, &file);
@@ -22,7 +21,7 @@ static void test_owner__only_the_whole_file_names_its_cluster(void **state)
     buffer_release(&file);
 }
 
-static void test_owner__other_files_name_nobody(void **state)
+static void test_owner__other_files_name_nobody(void **)
 {
     static const char *const files[] = {
         "{}",
@@ -34,7 +33,6 @@ static void test_owner__other_files_name_nobody(void **state)
     };
     char found[OWNER_ID_SIZE];
 
-    (void)state;
     for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
         assert_int_equal(owner_parse(bytes_of_string(files[i]), found), ERROR_INVALID);
     }

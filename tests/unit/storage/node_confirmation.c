@@ -30,10 +30,8 @@ static struct verdict {
     uint64_t object;
 } verdict;
 
-static void confirmed_cb(void *data, const struct copy_evidence *evidence, const struct reason *why)
+static void confirmed_cb(void *, const struct copy_evidence *evidence, const struct reason *)
 {
-    (void)data;
-    (void)why;
     verdict.n++;
     verdict.is_met = evidence != NULL;
     if (evidence != NULL) {
@@ -125,7 +123,7 @@ static void run_holder_case(const struct holder_case *row)
         run_holder_case(&(cases)[row]);                                                            \
     }
 
-static void test_exit__needs_enough_holders_that_have_read_their_files(void **state)
+static void test_exit__needs_enough_holders_that_have_read_their_files(void **)
 {
     static const struct holder_case cases[] = {
         {"a release",
@@ -169,15 +167,13 @@ static void test_exit__needs_enough_holders_that_have_read_their_files(void **st
          .file = DAMAGED_FILE},
     };
 
-    (void)state;
     RUN_HOLDER_CASES(cases);
 }
 
-static void test_holder__only_status_204_is_a_good_copy(void **state)
+static void test_holder__only_status_204_is_a_good_copy(void **)
 {
     static const unsigned others[] = {NO_CONNECTION, CUT, TIMED_OUT, 200, 201, 400, 410, 500, 503};
 
-    (void)state;
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
         char name[32];
 
@@ -191,7 +187,7 @@ static void test_holder__only_status_204_is_a_good_copy(void **state)
     }
 }
 
-static void test_holder__of_an_older_version_must_send_its_file(void **state)
+static void test_holder__of_an_older_version_must_send_its_file(void **)
 {
     static const struct confirmation_options whole = {.exit = COPY_REMOVAL},
                                              quick = {.exit = COPY_REMOVAL, .is_quick = true};
@@ -207,13 +203,11 @@ static void test_holder__of_an_older_version_must_send_its_file(void **state)
         {"no byte", "---", quick, .steps = {{2, 404}, {2, 206}}},
     };
 
-    (void)state;
     RUN_HOLDER_CASES(cases);
 }
 
-static void test_holder__is_asked_for_a_quick_check_only_if_that_is_enough(void **state)
+static void test_holder__is_asked_for_a_quick_check_only_if_that_is_enough(void **)
 {
-    (void)state;
     scripted_open("--");
     scripted_record(CONTENT, 0, "2");
     for (int is_quick = 0; is_quick < 2; is_quick++) {
@@ -231,7 +225,7 @@ static void test_holder__is_asked_for_a_quick_check_only_if_that_is_enough(void 
     scripted_close();
 }
 
-static void test_holder__that_is_down_is_asked_last_or_not_at_all(void **state)
+static void test_holder__that_is_down_is_asked_last_or_not_at_all(void **)
 {
     static const struct holder_case cases[] = {
         {"the first is down",
@@ -260,11 +254,10 @@ static void test_holder__that_is_down_is_asked_last_or_not_at_all(void **state)
          .silent_after = "2"},
     };
 
-    (void)state;
     RUN_HOLDER_CASES(cases);
 }
 
-static void test_file__this_node_reads_its_own_first(void **state)
+static void test_file__this_node_reads_its_own_first(void **)
 {
     static const struct holder_case cases[] = {
         {"it is the first holder", "---", {.goal = CONFIRM_FILE}, .evidence = "1"},
@@ -283,13 +276,11 @@ static void test_file__this_node_reads_its_own_first(void **state)
          .steps = {{2, 500}, {3, 500}}},
     };
 
-    (void)state;
     RUN_HOLDER_CASES(cases);
 }
 
-static void test_confirmation__collected_content_may_go_but_has_no_copy(void **state)
+static void test_confirmation__collected_content_may_go_but_has_no_copy(void **)
 {
-    (void)state;
     scripted_open("--");
     for (enum confirmation_goal goal = CONFIRM_EXIT; goal <= CONFIRM_OBJECT; goal++) {
         (void)confirm(CONTENT, (struct confirmation_options){.goal = goal, .member = 1});
@@ -300,12 +291,11 @@ static void test_confirmation__collected_content_may_go_but_has_no_copy(void **s
     scripted_close();
 }
 
-static void test_confirmation__ends_without_evidence_if_it_is_canceled(void **state)
+static void test_confirmation__ends_without_evidence_if_it_is_canceled(void **)
 {
     static const struct confirmation_options options = {.goal = CONFIRM_FILE};
     static const unsigned answers[] = {0, 204, 404}; /* What came just before; 0: nothing. */
 
-    (void)state;
     scripted_open("---");
     scripted_record(CONTENT, 0, "23");
     for (size_t i = 0; i < sizeof answers / sizeof answers[0]; i++) {
@@ -333,16 +323,13 @@ enum sample { NOT_ASKED, SAME_BYTES, OTHER_BYTES, NO_SAMPLE };
 static struct cold_sample *bucket_question;
 static unsigned n_wrong_objects;
 
-static void bucket_sample(struct worker *worker, struct cold_sample *sample)
+static void bucket_sample(struct worker *, struct cold_sample *sample)
 {
-    (void)worker;
     bucket_question = sample;
 }
 
-static void bucket_note_wrong(struct worker *worker, const struct digest *digest, uint64_t object)
+static void bucket_note_wrong(struct worker *, const struct digest *, uint64_t object)
 {
-    (void)worker;
-    (void)digest;
     assert_int_equal(object, OBJECT);
     n_wrong_objects++;
 }
@@ -439,7 +426,7 @@ static void run_object_case(const struct object_case *row)
     scripted_close();
 }
 
-static void test_object__counts_only_if_its_sample_is_that_of_the_file(void **state)
+static void test_object__counts_only_if_its_sample_is_that_of_the_file(void **)
 {
     static const struct object_case cases[] = {
         {"the same bytes", "1", .bucket = SAME_BYTES, .is_met = true},
@@ -464,17 +451,15 @@ static void test_object__counts_only_if_its_sample_is_that_of_the_file(void **st
          .reader = {2, 204, SAME_BYTES, true}, .is_met = true},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         run_object_case(&cases[i]);
     }
 }
 
-static void test_object__is_evidence_without_any_holder(void **state)
+static void test_object__is_evidence_without_any_holder(void **)
 {
     const struct bytes content = open_with_object("1");
 
-    (void)state;
     (void)confirm(content, (struct confirmation_options){.goal = CONFIRM_OBJECT});
     scripted_settle();
     assert_non_null(bucket_question);
@@ -485,11 +470,10 @@ static void test_object__is_evidence_without_any_holder(void **state)
 }
 
 /* A node without access to the bucket cannot read the object, whatever the record says. */
-static void test_object__that_cannot_be_asked_for_is_no_evidence(void **state)
+static void test_object__that_cannot_be_asked_for_is_no_evidence(void **)
 {
     const struct bytes content = open_with_object("1");
 
-    (void)state;
     scripted.content.cold = NULL;
     scripted_write_file(content);
     (void)confirm(content, (struct confirmation_options){.member = 1, .exit = COPY_RELEASE});
@@ -498,13 +482,12 @@ static void test_object__that_cannot_be_asked_for_is_no_evidence(void **state)
     scripted_close();
 }
 
-static void test_object__is_not_read_for_a_canceled_confirmation(void **state)
+static void test_object__is_not_read_for_a_canceled_confirmation(void **)
 {
     const struct bytes content = open_with_object("2");
     struct confirmation *confirmation =
         confirm(content, (struct confirmation_options){.goal = CONFIRM_OBJECT});
 
-    (void)state;
     scripted_settle();
     confirmation_cancel(confirmation);
     scripted_settle();
@@ -519,19 +502,17 @@ static void test_object__is_not_read_for_a_canceled_confirmation(void **state)
 static bool is_check_wanted;
 static enum error check_result;
 
-static bool is_check_wanted_cb(struct copy_check *check)
+static bool is_check_wanted_cb(struct copy_check *)
 {
-    (void)check;
     return is_check_wanted;
 }
 
-static void checked_cb(struct copy_check *check, enum error error)
+static void checked_cb(struct copy_check *, enum error error)
 {
-    (void)check;
     check_result = error;
 }
 
-static void test_check__reads_all_of_a_file_or_only_its_end(void **state)
+static void test_check__reads_all_of_a_file_or_only_its_end(void **)
 {
     static const struct {
         const char *name;
@@ -550,7 +531,6 @@ static void test_check__reads_all_of_a_file_or_only_its_end(void **state)
         {"another size leads to a full check", LARGE + 1, 1, false, ERROR_CORRUPT},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct copy_check check = {.worker = &scripted.worker,
                                    .quick_size = cases[i].quick_size,
@@ -589,16 +569,13 @@ static struct removal {
     enum error error;
 } removal;
 
-static bool is_removal_wanted_cb(void *data)
+static bool is_removal_wanted_cb(void *)
 {
-    (void)data;
     return !removal.is_given_up;
 }
 
-static void removal_checked_cb(void *data, enum error error, const struct reason *why)
+static void removal_checked_cb(void *, enum error error, const struct reason *)
 {
-    (void)data;
-    (void)why;
     removal.n_ends++;
     removal.error = error;
 }
@@ -635,11 +612,10 @@ static void answer_removal(size_t bad_one)
     }
 }
 
-static void test_removal__one_blob_without_another_copy_refuses_it(void **state)
+static void test_removal__one_blob_without_another_copy_refuses_it(void **)
 {
     static const size_t bad_ones[] = {0, BLOBS - 1, BLOBS};
 
-    (void)state;
     for (size_t i = 0; i < sizeof bad_ones / sizeof bad_ones[0]; i++) {
         open_removal();
         answer_removal(bad_ones[i]);
@@ -649,9 +625,8 @@ static void test_removal__one_blob_without_another_copy_refuses_it(void **state)
     }
 }
 
-static void test_removal__a_check_that_is_given_up_does_not_allow_it(void **state)
+static void test_removal__a_check_that_is_given_up_does_not_allow_it(void **)
 {
-    (void)state;
     open_removal();
     removal.is_given_up = true;
     answer_removal(BLOBS);
@@ -660,9 +635,8 @@ static void test_removal__a_check_that_is_given_up_does_not_allow_it(void **stat
     scripted_close();
 }
 
-static void test_removal__a_late_check_is_quick_and_ends_at_a_bad_copy(void **state)
+static void test_removal__a_late_check_is_quick_and_ends_at_a_bad_copy(void **)
 {
-    (void)state;
     open_removal();
     scripted_pass(20001);
     answer_removal(1);
@@ -673,11 +647,10 @@ static void test_removal__a_late_check_is_quick_and_ends_at_a_bad_copy(void **st
     scripted_close();
 }
 
-static void test_removal__concerns_what_the_member_held_until_then(void **state)
+static void test_removal__concerns_what_the_member_held_until_then(void **)
 {
     uint64_t before_ms;
 
-    (void)state;
     scripted_open("---");
     scripted_record(text_of("held by another"), 0, "2");
     before_ms = scripted.fixture.time_ms;
@@ -694,7 +667,7 @@ static void test_removal__concerns_what_the_member_held_until_then(void **state)
 
 /* --- the last copy ---------------------------------------------------------------------------- */
 
-static void test_last_copy__only_a_holder_that_has_found_its_files_rules_it_out(void **state)
+static void test_last_copy__only_a_holder_that_has_found_its_files_rules_it_out(void **)
 {
     static const struct {
         const char *name, *holders;
@@ -713,7 +686,6 @@ static void test_last_copy__only_a_holder_that_has_found_its_files_rules_it_out(
     };
     const struct digest digest = scripted_digest(CONTENT);
 
-    (void)state;
     scripted_open("---");
     scripted_log.status.n_members = 2;
     scripted_log.status.members[0] =
@@ -731,13 +703,12 @@ static void test_last_copy__only_a_holder_that_has_found_its_files_rules_it_out(
     scripted_close();
 }
 
-static void test_last_copy__is_none_of_content_that_needs_no_holder(void **state)
+static void test_last_copy__is_none_of_content_that_needs_no_holder(void **)
 {
     const struct digest stored = scripted_digest(open_with_object(NULL)),
                         small = scripted_digest(CONTENT);
     struct digest cached;
 
-    (void)state;
     assert_false(may_be_last_copy(&scripted.worker, &stored));
     assert_false(may_be_last_copy(&scripted.worker, &small)); /* The catalog does not know it. */
     SCRIPTED_APPLY(command_blob_commit_content, text_of("ci"), text_of(SCRIPTED_REPOSITORY), &small,

@@ -62,10 +62,9 @@ static struct report {
     struct reason why;
 } report;
 
-static void report_cb(void *data, enum error error, const uint64_t *holders, size_t n_holders,
+static void report_cb(void *, enum error error, const uint64_t *holders, size_t n_holders,
                       const struct reason *why)
 {
-    (void)data;
     report = (struct report){report.n + 1, error, scripted_list(holders, n_holders), *why};
 }
 
@@ -221,12 +220,11 @@ static void run_push(const struct push *push)
 
 /* --- which answers count ---------------------------------------------------------------------- */
 
-static void test_copies__only_status_201_is_a_copy(void **state)
+static void test_copies__only_status_201_is_a_copy(void **)
 {
     static const unsigned others[] = {NO_CONNECTION, CUT, TIMED_OUT, 200, 202, 204,
                                       307,           400, 404,       409, 500, 503};
 
-    (void)state;
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
         const unsigned other = others[i];
         char name[32];
@@ -243,7 +241,7 @@ static void test_copies__only_status_201_is_a_copy(void **state)
     }
 }
 
-static void test_copies__a_push_waits_for_its_write_quorum(void **state)
+static void test_copies__a_push_waits_for_its_write_quorum(void **)
 {
     static const struct push pushes[] = {
         {"the first member has the bytes", .staged = "2", .asked = "2", .steps = {{2, 201, ""}},
@@ -280,11 +278,10 @@ static void test_copies__a_push_waits_for_its_write_quorum(void **state)
          .steps = {{1, 201, "2"}, {2, 201, ""}}, .holders = "123"},
     };
 
-    (void)state;
     RUN_PUSHES(pushes);
 }
 
-static void test_copies__known_holders_count_once_the_bytes_are_compared(void **state)
+static void test_copies__known_holders_count_once_the_bytes_are_compared(void **)
 {
     static const struct push pushes[] = {
         {"the first is known", .known = "2", .asked = "", .holders = "1"},
@@ -313,11 +310,10 @@ static void test_copies__known_holders_count_once_the_bytes_are_compared(void **
          .asked = "", .holders = ""},
     };
 
-    (void)state;
     RUN_PUSHES(pushes);
 }
 
-static void test_copies__three_zones_require_copies_in_two(void **state)
+static void test_copies__three_zones_require_copies_in_two(void **)
 {
     static const struct push pushes[] = {
         {"a copy in this zone is not enough", "aabc", "1342", .staged = "2", .asked = "23",
@@ -339,13 +335,12 @@ static void test_copies__three_zones_require_copies_in_two(void **state)
          .steps = {{3, 507, "2"}, {2, 201, ""}}, .holders = "12"},
     };
 
-    (void)state;
     RUN_PUSHES(pushes);
 }
 
 /* --- whom it asks ----------------------------------------------------------------------------- */
 
-static void test_copies__members_that_failed_are_asked_last(void **state)
+static void test_copies__members_that_failed_are_asked_last(void **)
 {
     static const struct push pushes[] = {
         {"the first is down", .down = "2", .asked = "3", .steps = {{3, 507, "2"}, {2, 201, ""}},
@@ -360,11 +355,10 @@ static void test_copies__members_that_failed_are_asked_last(void **state)
          .error = ERROR_FULL, .holders = "1"},
     };
 
-    (void)state;
     RUN_PUSHES(pushes);
 }
 
-static void test_copies__a_node_stores_foreign_content_only_if_it_must(void **state)
+static void test_copies__a_node_stores_foreign_content_only_if_it_must(void **)
 {
     static const struct push pushes[] = {
         {"all that should store it have it", "----", "2341", .staged = "234", .asked = "234",
@@ -381,11 +375,10 @@ static void test_copies__a_node_stores_foreign_content_only_if_it_must(void **st
          .steps = {{2, 201, "3"}}, .holders = "12"},
     };
 
-    (void)state;
     RUN_PUSHES(pushes);
 }
 
-static void test_copies__more_members_are_asked_if_the_first_are_slow(void **state)
+static void test_copies__more_members_are_asked_if_the_first_are_slow(void **)
 {
     static const struct push pushes[] = {
         {"a small upload goes to all", .source = SMALL_UPLOAD, .size = COPIES_AT_ONCE,
@@ -399,11 +392,10 @@ static void test_copies__more_members_are_asked_if_the_first_are_slow(void **sta
          .steps = {{WAIT, 1000, "23"}, {3, 201, "2"}}, .holders = "13"},
     };
 
-    (void)state;
     RUN_PUSHES(pushes);
 }
 
-static void test_copies__a_departing_member_is_the_last_resort(void **state)
+static void test_copies__a_departing_member_is_the_last_resort(void **)
 {
     static const struct push pushes[] = {
         {"it is asked last", .departing = 2, .asked = "3", .steps = {{3, 201, ""}},
@@ -422,13 +414,11 @@ static void test_copies__a_departing_member_is_the_last_resort(void **state)
          .steps = {{1, 201, "2"}, {2, 201, ""}}, .holders = "124"},
     };
 
-    (void)state;
     RUN_PUSHES(pushes);
 }
 
-static void test_copies__a_refusal_counts_the_copies_or_names_the_zone(void **state)
+static void test_copies__a_refusal_counts_the_copies_or_names_the_zone(void **)
 {
-    (void)state;
     run_push(&(struct push){"copies", "--", "12", .asked = "2", .steps = {{2, 507, ""}},
                             .error = ERROR_FULL, .holders = "1"});
     assert_non_null(strstr(report.why.text, "1 of the 2"));
@@ -440,12 +430,11 @@ static void test_copies__a_refusal_counts_the_copies_or_names_the_zone(void **st
 
 /* --- limits of memory ------------------------------------------------------------------------- */
 
-static void test_copies__late_ones_are_given_up_beyond_the_limit(void **state)
+static void test_copies__late_ones_are_given_up_beyond_the_limit(void **)
 {
     const struct push push = {.source = MANIFEST};
     struct bytes content;
 
-    (void)state;
     for (uint64_t fast = 2; fast <= 3; fast++) {
         open_cluster(&push);
         scripted.content.late_bytes = COPIES_LATE_MAX - SMALL;
@@ -460,13 +449,12 @@ static void test_copies__late_ones_are_given_up_beyond_the_limit(void **state)
     }
 }
 
-static void test_copies__are_many_by_number_or_by_size(void **state)
+static void test_copies__are_many_by_number_or_by_size(void **)
 {
     struct content content = {.copies_pending = COPIES_MANY - 1,
                               .copies_bytes = COPIES_MANY_BYTES - 1};
     const struct worker worker = {.content = &content};
 
-    (void)state;
     assert_false(copies_are_many(&worker));
     content.copies_pending++;
     assert_true(copies_are_many(&worker));
@@ -481,9 +469,8 @@ static void test_copies__are_many_by_number_or_by_size(void **state)
 
 static struct copy_send sending;
 
-static void sent_cb(struct copy_send *send, enum error error, const struct reason *why)
+static void sent_cb(struct copy_send *, enum error error, const struct reason *why)
 {
-    (void)send;
     report_cb(NULL, error, NULL, 0, why);
 }
 
@@ -496,11 +483,10 @@ static void start_sending(struct bytes content, struct bytes source)
     copy_send_start(&sending, &scripted.worker, 2, &digest, source, sent_cb);
 }
 
-static void test_send__a_file_is_read_as_the_member_takes_it(void **state)
+static void test_send__a_file_is_read_as_the_member_takes_it(void **)
 {
     static const size_t sizes[] = {0, 1, SEND_PIECE, SEND_PIECE + 1, 3 * SEND_PIECE};
 
-    (void)state;
     scripted_open("--");
     for (size_t i = 0; i < sizeof sizes / sizeof sizes[0]; i++) {
         const struct bytes content = sizes[i] > 0 ? scripted_content(sizes[i], NULL) : text_of("");
@@ -524,12 +510,11 @@ static void test_send__a_file_is_read_as_the_member_takes_it(void **state)
     scripted_close();
 }
 
-static void test_send__a_file_that_is_missing_or_shrinks_is_no_copy(void **state)
+static void test_send__a_file_that_is_missing_or_shrinks_is_no_copy(void **)
 {
     struct bytes content;
     char path[256];
 
-    (void)state;
     scripted_open("--");
     content = scripted_content(2 * SEND_PIECE, NULL);
     start_sending(content, BYTES_NONE);
@@ -547,11 +532,10 @@ static void test_send__a_file_that_is_missing_or_shrinks_is_no_copy(void **state
     scripted_close();
 }
 
-static void test_send__ends_only_after_its_read_of_the_file(void **state)
+static void test_send__ends_only_after_its_read_of_the_file(void **)
 {
     const struct bytes content = BYTES_LITERAL("refused at once");
 
-    (void)state;
     scripted_open("--");
     scripted_write_file(content);
     start_sending(content, BYTES_NONE);
@@ -562,9 +546,8 @@ static void test_send__ends_only_after_its_read_of_the_file(void **state)
     scripted_close();
 }
 
-static void test_send__large_content_gets_a_connection_of_its_own(void **state)
+static void test_send__large_content_gets_a_connection_of_its_own(void **)
 {
-    (void)state;
     scripted_open("--");
     for (size_t size = 64 * 1024; size <= 64 * 1024 + 1; size++) {
         const struct bytes content = scripted_content(size, NULL);
@@ -591,7 +574,7 @@ static void start_replicating(struct replicate *request, struct bytes content)
                     replicated_cb);
 }
 
-static void test_replicate__relies_only_on_enough_live_holders(void **state)
+static void test_replicate__relies_only_on_enough_live_holders(void **)
 {
     enum file { NO_FILE, GOOD_FILE, DAMAGED_FILE };
     static const struct {
@@ -616,7 +599,6 @@ static void test_replicate__relies_only_on_enough_live_holders(void **state)
     };
     const struct bytes content = BYTES_LITERAL("a manifest");
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         const char *name = cases[i].name;
         struct replicate request;
@@ -649,12 +631,11 @@ static void test_replicate__relies_only_on_enough_live_holders(void **state)
     }
 }
 
-static void test_replicate__a_new_copy_is_reported_if_the_proposal_names_no_holders(void **state)
+static void test_replicate__a_new_copy_is_reported_if_the_proposal_names_no_holders(void **)
 {
     const struct bytes content = BYTES_LITERAL("a manifest");
     struct replicate request;
 
-    (void)state;
     open_cluster(&(struct push){});
     scripted_record(content, 0, "123");
     start_replicating(&request, content);
@@ -664,12 +645,11 @@ static void test_replicate__a_new_copy_is_reported_if_the_proposal_names_no_hold
     scripted_close();
 }
 
-static void test_replicate__a_lost_file_that_cannot_be_replaced_is_no_copy(void **state)
+static void test_replicate__a_lost_file_that_cannot_be_replaced_is_no_copy(void **)
 {
     const struct bytes content = BYTES_LITERAL("a manifest");
     struct replicate request;
 
-    (void)state;
     open_cluster(&(struct push){.members = "--", .is_disk_full = true});
     scripted_record(content, 0, "12");
     start_replicating(&request, content);
@@ -679,13 +659,12 @@ static void test_replicate__a_lost_file_that_cannot_be_replaced_is_no_copy(void 
     scripted_close();
 }
 
-static void test_replicate__checks_share_a_few_jobs_of_the_pool(void **state)
+static void test_replicate__checks_share_a_few_jobs_of_the_pool(void **)
 {
     static const char *const contents[] = {"a", "a", "b", "c", "d", "e", "f"};
     static const unsigned jobs[] = {1, 1, 2, 3, 4, 4, 4};
     struct replicate requests[7];
 
-    (void)state;
     open_cluster(&(struct push){});
     for (size_t i = 0; i < 7; i++) {
         scripted_record(text_of(contents[i]), 0, "23");
@@ -699,7 +678,7 @@ static void test_replicate__checks_share_a_few_jobs_of_the_pool(void **state)
 
 /* --- where copies belong ---------------------------------------------------------------------- */
 
-static void test_setting__is_limited_to_the_members_that_can_store(void **state)
+static void test_setting__is_limited_to_the_members_that_can_store(void **)
 {
     static const struct {
         const char *members;
@@ -709,7 +688,6 @@ static void test_setting__is_limited_to_the_members_that_can_store(void **state)
         {"--W", {3, 2}, {2, 2}}, {"--S", {3, 2}, {2, 2}},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct replication_setting found;
 
@@ -724,11 +702,10 @@ static void test_setting__is_limited_to_the_members_that_can_store(void **state)
     }
 }
 
-static void test_setting__a_push_does_not_wait_for_a_newcomer(void **state)
+static void test_setting__a_push_does_not_wait_for_a_newcomer(void **)
 {
     struct replication_setting found;
 
-    (void)state;
     scripted_open("-");
     assert_int_equal(site_join_only(&scripted.fixture, 2, (struct label_change){}), OK);
     found = replication_setting_of(&scripted.worker, BYTES_NONE);
@@ -736,11 +713,10 @@ static void test_setting__a_push_does_not_wait_for_a_newcomer(void **state)
     scripted_close();
 }
 
-static void test_is_held_here__needs_this_node_among_the_holders(void **state)
+static void test_is_held_here__needs_this_node_among_the_holders(void **)
 {
     const struct digest digest = digest_of_text("blob");
 
-    (void)state;
     scripted_open("---");
     assert_false(is_held_here(&scripted.worker, &digest));
     scripted_record(text_of("blob"), 0, "23");
@@ -750,7 +726,7 @@ static void test_is_held_here__needs_this_node_among_the_holders(void **state)
     scripted_close();
 }
 
-static void test_members_beside__walks_the_ring_and_then_the_rest(void **state)
+static void test_members_beside__walks_the_ring_and_then_the_rest(void **)
 {
     static const struct {
         const char *order;
@@ -762,7 +738,6 @@ static void test_members_beside__walks_the_ring_and_then_the_rest(void **state)
     };
     struct placement placement;
 
-    (void)state;
     scripted_open("----");
     placement_now(&scripted.worker, &placement);
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {

@@ -212,18 +212,16 @@ static void check_batch(const struct fate *first, const struct fate *second)
     close_trimmer();
 }
 
-static void test_trimmer__decides_for_each_copy_of_a_batch_by_itself(void **state)
+static void test_trimmer__decides_for_each_copy_of_a_batch_by_itself(void **)
 {
-    (void)state;
     for (size_t i = 0; i < sizeof fates / sizeof fates[0]; i++) {
         check_batch(&fates[0], &fates[i]);
         check_batch(&fates[i], &fates[0]);
     }
 }
 
-static void test_trimmer__leaves_copies_that_are_needed(void **state)
+static void test_trimmer__leaves_copies_that_are_needed(void **)
 {
-    (void)state;
     open_trimmer();
     scripted_record(scripted_numbered(0), scripted_slot("1"), "12345");
     scripted_record(scripted_numbered(1), surplus_slot, "1235");
@@ -237,9 +235,8 @@ static void test_trimmer__leaves_copies_that_are_needed(void **state)
     close_trimmer();
 }
 
-static void test_trimmer__asks_the_log_after_an_unknown_outcome(void **state)
+static void test_trimmer__asks_the_log_after_an_unknown_outcome(void **)
 {
-    (void)state;
     for (int is_applied = 0; is_applied <= 1; is_applied++) {
         open_trimmer();
         add_surplus(0);
@@ -257,9 +254,8 @@ static void test_trimmer__asks_the_log_after_an_unknown_outcome(void **state)
     }
 }
 
-static void test_trimmer__goes_on_at_once_after_it_removed_a_file(void **state)
+static void test_trimmer__goes_on_at_once_after_it_removed_a_file(void **)
 {
-    (void)state;
     open_trimmer();
     add_surplus(0);
     catch_up();
@@ -273,9 +269,8 @@ static void test_trimmer__goes_on_at_once_after_it_removed_a_file(void **state)
 /* --- files that were left behind -------------------------------------------------------------- */
 
 /* That run may have told a push that it has the copy. The log can release it again. */
-static void test_sweep__reports_a_copy_that_was_released_before_the_start(void **state)
+static void test_sweep__reports_a_copy_that_was_released_before_the_start(void **)
 {
-    (void)state;
     open_trimmer();
     add_surplus(0);
     release_in_log(0, 1);
@@ -285,12 +280,11 @@ static void test_sweep__reports_a_copy_that_was_released_before_the_start(void *
     close_trimmer();
 }
 
-static void test_sweep__removes_only_what_this_node_released(void **state)
+static void test_sweep__removes_only_what_this_node_released(void **)
 {
     enum { BY_OTHER, BY_BOTH, BY_NOBODY, HELD_AGAIN, N };
     const struct digest held_again = scripted_digest(scripted_numbered(HELD_AGAIN));
 
-    (void)state;
     open_trimmer();
     copy_time_caught_up(&scripted.worker); /* The releases are from this run. */
     for (size_t i = 0; i < N; i++) {
@@ -310,12 +304,11 @@ static void test_sweep__removes_only_what_this_node_released(void **state)
     close_trimmer();
 }
 
-static void test_sweep__goes_beyond_one_batch(void **state)
+static void test_sweep__goes_beyond_one_batch(void **)
 {
     struct digest last = {};
     size_t last_number = 0;
 
-    (void)state;
     open_trimmer();
     copy_time_caught_up(&scripted.worker);
     for (size_t i = 0; i < RELEASE_BATCH + 20; i++) {
@@ -336,12 +329,11 @@ static void test_sweep__goes_beyond_one_batch(void **state)
 
 /* --- failures and limits ---------------------------------------------------------------------- */
 
-static void test_trimmer__passes_over_an_unconfirmed_copy_for_a_growing_time(void **state)
+static void test_trimmer__passes_over_an_unconfirmed_copy_for_a_growing_time(void **)
 {
     static const uint64_t delays_s[] = {1, 2, 4, 8, 16, 32, 60, 60};
     const struct digest digest = scripted_digest(scripted_numbered(0));
 
-    (void)state;
     open_trimmer();
     add_surplus(0);
     catch_up();
@@ -357,9 +349,8 @@ static void test_trimmer__passes_over_an_unconfirmed_copy_for_a_growing_time(voi
     close_trimmer();
 }
 
-static void test_trimmer__pauses_after_a_failed_batch_and_then_tries_the_other_copies(void **state)
+static void test_trimmer__pauses_after_a_failed_batch_and_then_tries_the_other_copies(void **)
 {
-    (void)state;
     open_trimmer();
     for (size_t i = 0; i <= RELEASE_BATCH; i++) {
         scripted_record(scripted_numbered(i), surplus_slot, "12345");
@@ -376,9 +367,8 @@ static void test_trimmer__pauses_after_a_failed_batch_and_then_tries_the_other_c
     close_trimmer();
 }
 
-static void test_trimmer__a_slow_batch_begins_no_more_confirmations(void **state)
+static void test_trimmer__a_slow_batch_begins_no_more_confirmations(void **)
 {
-    (void)state;
     open_trimmer();
     for (size_t i = 0; i < AT_ONCE + 2; i++) {
         scripted_record(scripted_numbered(i), surplus_slot, "12345");
@@ -406,11 +396,10 @@ static bool offer(size_t number)
     return copy_trimmer_offer(trimmer, &digest, 1);
 }
 
-static void test_trimmer__gives_up_nothing_during_a_stop_or_a_recount(void **state)
+static void test_trimmer__gives_up_nothing_during_a_stop_or_a_recount(void **)
 {
     static void (*const obstacles[])(void) = {begin_stop, begin_recount};
 
-    (void)state;
     for (size_t i = 0; i < sizeof obstacles / sizeof obstacles[0]; i++) {
         open_trimmer();
         add_surplus(0);
@@ -424,9 +413,8 @@ static void test_trimmer__gives_up_nothing_during_a_stop_or_a_recount(void **sta
     }
 }
 
-static void test_trimmer__the_leader_ends_a_recount_and_then_gives_up_copies(void **state)
+static void test_trimmer__the_leader_ends_a_recount_and_then_gives_up_copies(void **)
 {
-    (void)state;
     open_trimmer();
     scripted_log.status.role = ROLE_LEADER;
     add_surplus(0);
@@ -438,9 +426,8 @@ static void test_trimmer__the_leader_ends_a_recount_and_then_gives_up_copies(voi
     close_trimmer();
 }
 
-static void test_trimmer__does_not_catch_up_during_a_stop(void **state)
+static void test_trimmer__does_not_catch_up_during_a_stop(void **)
 {
-    (void)state;
     open_trimmer();
     begin_stop();
     scripted_pass(2 * POLL_MS);
@@ -448,9 +435,8 @@ static void test_trimmer__does_not_catch_up_during_a_stop(void **state)
     close_trimmer();
 }
 
-static void test_close__ends_a_batch_that_is_being_confirmed(void **state)
+static void test_close__ends_a_batch_that_is_being_confirmed(void **)
 {
-    (void)state;
     open_trimmer();
     for (size_t i = 0; i <= AT_ONCE; i++) {
         add_surplus(i);
@@ -460,9 +446,8 @@ static void test_close__ends_a_batch_that_is_being_confirmed(void **state)
     assert_int_equal(n_begun, AT_ONCE);
 }
 
-static void test_close__leaves_a_released_file_to_the_next_start(void **state)
+static void test_close__leaves_a_released_file_to_the_next_start(void **)
 {
-    (void)state;
     open_trimmer();
     add_surplus(0);
     catch_up();
@@ -477,9 +462,8 @@ static void test_close__leaves_a_released_file_to_the_next_start(void **state)
 }
 
 /* The repair may be gone by then. */
-static void test_close__reports_no_file_to_the_repair(void **state)
+static void test_close__reports_no_file_to_the_repair(void **)
 {
-    (void)state;
     open_trimmer();
     add_surplus(0);
     release_in_log(0, 1);
@@ -491,9 +475,8 @@ static void test_close__reports_no_file_to_the_repair(void **state)
     scripted_close();
 }
 
-static void test_offer__is_refused_during_a_batch_and_the_pause_after_it(void **state)
+static void test_offer__is_refused_during_a_batch_and_the_pause_after_it(void **)
 {
-    (void)state;
     open_trimmer();
     catch_up();
     add_surplus(0);

@@ -43,9 +43,8 @@ uint64_t deletion_time_waits_until(const struct worker *worker)
     return is_restored ? agreed_time_ms(worker) + DAY_MS : 0;
 }
 
-void control_note(struct control *control, uint64_t waits_ms)
+void control_note(struct control *, uint64_t waits_ms)
 {
-    (void)control;
     (void)waits_ms;
 }
 
@@ -215,9 +214,8 @@ static void close_collector(void)
     scripted_close();
 }
 
-static void test_collector__deletes_only_unused_content_after_its_grace_period(void **state)
+static void test_collector__deletes_only_unused_content_after_its_grace_period(void **)
 {
-    (void)state;
     open_node();
     fixture_image(fixture, WEB, "tagged", "1.0");
     push_untagged_images(1);
@@ -235,9 +233,8 @@ static void test_collector__deletes_only_unused_content_after_its_grace_period(v
     close_collector();
 }
 
-static void test_collector__does_not_trust_a_clock_that_jumps_ahead(void **state)
+static void test_collector__does_not_trust_a_clock_that_jumps_ahead(void **)
 {
-    (void)state;
     open_node();
     open_collector(SECOND_MS);
     run_for(6 * GRACE_MS);
@@ -251,7 +248,7 @@ static void test_collector__does_not_trust_a_clock_that_jumps_ahead(void **state
     close_collector();
 }
 
-static void test_collector__waits_for_the_lead_a_quorum_and_the_end_of_a_backup(void **state)
+static void test_collector__waits_for_the_lead_a_quorum_and_the_end_of_a_backup(void **)
 {
     static const struct {
         const char *name;
@@ -265,7 +262,6 @@ static void test_collector__waits_for_the_lead_a_quorum_and_the_end_of_a_backup(
         {"nothing is in the way", .n_links = 1},
     };
 
-    (void)state;
     open_node();
     push_unused_blobs(1);
     open_idle_collector();
@@ -284,9 +280,8 @@ static void test_collector__waits_for_the_lead_a_quorum_and_the_end_of_a_backup(
     close_collector();
 }
 
-static void test_collector__counts_ended_grace_periods_and_collects_at_its_rate(void **state)
+static void test_collector__counts_ended_grace_periods_and_collects_at_its_rate(void **)
 {
-    (void)state;
     open_node();
     push_unused_blobs(COLLECTOR_DUE_MAX + 1);
     open_collector(HOUR_MS);
@@ -306,9 +301,8 @@ static void test_collector__counts_ended_grace_periods_and_collects_at_its_rate(
     close_collector();
 }
 
-static void test_collector__turns_to_untagged_images_right_after_the_blobs(void **state)
+static void test_collector__turns_to_untagged_images_right_after_the_blobs(void **)
 {
-    (void)state;
     open_node();
     push_untagged_images(2);
     push_unused_blobs(1);
@@ -322,9 +316,8 @@ static void test_collector__turns_to_untagged_images_right_after_the_blobs(void 
     close_collector();
 }
 
-static void test_collector__logs_each_kind_of_deletion_once_in_a_run(void **state)
+static void test_collector__logs_each_kind_of_deletion_once_in_a_run(void **)
 {
-    (void)state;
     open_node();
     push_untagged_images(2);
     push_unused_blobs(2);
@@ -334,9 +327,8 @@ static void test_collector__logs_each_kind_of_deletion_once_in_a_run(void **stat
     close_collector();
 }
 
-static void test_collector__a_request_after_a_start_waits_until_the_time_is_certain(void **state)
+static void test_collector__a_request_after_a_start_waits_until_the_time_is_certain(void **)
 {
-    (void)state;
     open_node();
     push_unused_blobs(1);
     run_for(6 * GRACE_MS);
@@ -350,7 +342,7 @@ static void test_collector__a_request_after_a_start_waits_until_the_time_is_cert
     close_collector();
 }
 
-static void test_collector__only_a_recent_release_frees_images_right_after_a_start(void **state)
+static void test_collector__only_a_recent_release_frees_images_right_after_a_start(void **)
 {
     static const struct {
         const char *name;
@@ -361,7 +353,6 @@ static void test_collector__only_a_recent_release_frees_images_right_after_a_sta
         {"an old release", 11 * MINUTE_MS, true},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         open_node();
         push_untagged_images(1);
@@ -375,11 +366,10 @@ static void test_collector__only_a_recent_release_frees_images_right_after_a_sta
     }
 }
 
-static void test_collector__released_layers_do_not_wait_after_a_start(void **state)
+static void test_collector__released_layers_do_not_wait_after_a_start(void **)
 {
     struct digest image;
 
-    (void)state;
     open_node();
     image = fixture_image(fixture, WEB, "deleted", "1.0");
     run_for(6 * GRACE_MS);
@@ -410,9 +400,8 @@ static void begin_to_expire(void)
     assert_int_equal(scripted_log.n_proposals, 1);
 }
 
-static void test_collector__does_not_repeat_a_lost_proposal_at_once(void **state)
+static void test_collector__does_not_repeat_a_lost_proposal_at_once(void **)
 {
-    (void)state;
     begin_to_expire();
     scripted_log_time_out(false);
     assert_int_equal(scripted_log.n_proposals, 0);
@@ -420,9 +409,8 @@ static void test_collector__does_not_repeat_a_lost_proposal_at_once(void **state
     close_collector();
 }
 
-static void test_collector__proposes_nothing_while_it_closes(void **state)
+static void test_collector__proposes_nothing_while_it_closes(void **)
 {
-    (void)state;
     open_node();
     push_untagged_images(1);
     push_unused_blobs(1);
@@ -474,9 +462,8 @@ static void close_retention(void)
     scripted_close();
 }
 
-static void test_retention__applies_a_new_rule_after_a_short_pause(void **state)
+static void test_retention__applies_a_new_rule_after_a_short_pause(void **)
 {
-    (void)state;
     open_node();
     push_tags(API, 3, 0);
     push_tags(WEB, BATCH + 3, 0);
@@ -493,9 +480,8 @@ static void test_retention__applies_a_new_rule_after_a_short_pause(void **state)
     close_retention();
 }
 
-static void test_retention__removes_each_expiring_tag_at_its_time(void **state)
+static void test_retention__removes_each_expiring_tag_at_its_time(void **)
 {
-    (void)state;
     open_node();
     push_tags(WEB, 3 * BATCH, MINUTE_MS);
     push_tags(API, 2, MINUTE_MS);
@@ -512,7 +498,7 @@ static void test_retention__removes_each_expiring_tag_at_its_time(void **state)
     close_retention();
 }
 
-static void test_retention__needs_the_lead_the_time_and_after_a_restore_a_request(void **state)
+static void test_retention__needs_the_lead_the_time_and_after_a_restore_a_request(void **)
 {
     static const struct {
         const char *name;
@@ -526,7 +512,6 @@ static void test_retention__needs_the_lead_the_time_and_after_a_restore_a_reques
         {"nothing is in the way", .removes = true},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         open_node();
         push_tags(WEB, 2, 0);
@@ -563,11 +548,10 @@ static uint64_t begin_pass(void)
     return pass;
 }
 
-static void test_retention__repeats_a_requested_pass_after_a_lost_proposal(void **state)
+static void test_retention__repeats_a_requested_pass_after_a_lost_proposal(void **)
 {
     const uint64_t pass = begin_pass();
 
-    (void)state;
     scripted_log_time_out(false);
     assert_true(retained().done < pass);
     run_for(2 * SECOND_MS);
@@ -576,11 +560,10 @@ static void test_retention__repeats_a_requested_pass_after_a_lost_proposal(void 
     close_retention();
 }
 
-static void test_retention__begins_the_pass_again_after_it_lost_the_lead(void **state)
+static void test_retention__begins_the_pass_again_after_it_lost_the_lead(void **)
 {
     const uint64_t pass = begin_pass();
 
-    (void)state;
     set_leader(false);
     scripted_log_apply();
     run_for(2 * SECOND_MS);
@@ -594,12 +577,11 @@ static void test_retention__begins_the_pass_again_after_it_lost_the_lead(void **
     close_retention();
 }
 
-static void test_retention__a_close_neither_completes_the_pass_nor_proposes_more(void **state)
+static void test_retention__a_close_neither_completes_the_pass_nor_proposes_more(void **)
 {
     bool is_closed = false;
     uint64_t pass;
 
-    (void)state;
     open_node();
     push_tags(WEB, 1, MINUTE_MS);
     push_tags(API, 2, 0);

@@ -15,21 +15,19 @@ static void look(struct deletion_time *time, uint64_t from_ms, uint64_t to_ms, u
     }
 }
 
-static void test_deletion_time__is_the_time(void **state)
+static void test_deletion_time__is_the_time(void **)
 {
     struct deletion_time time = {.n = 0};
 
-    (void)state;
     assert_int_equal(deletion_time_at(&time, 5), 0);
     look(&time, 1000, 50 * HOUR_MS, 0);
     assert_int_equal(deletion_time_at(&time, 50 * HOUR_MS), BEGIN + 50 * HOUR_MS);
 }
 
-static void test_deletion_time__believes_a_jump_after_a_day(void **state)
+static void test_deletion_time__believes_a_jump_after_a_day(void **)
 {
     struct deletion_time time = {.n = 0};
 
-    (void)state;
     look(&time, 1000, 2 * HOUR_MS, 0);
     look(&time, 2 * HOUR_MS, 20 * HOUR_MS, YEAR_MS);
     assert_int_equal(deletion_time_at(&time, 20 * HOUR_MS), BEGIN + 20 * HOUR_MS);
@@ -37,22 +35,20 @@ static void test_deletion_time__believes_a_jump_after_a_day(void **state)
     assert_int_equal(deletion_time_at(&time, 28 * HOUR_MS), BEGIN + 28 * HOUR_MS + YEAR_MS);
 }
 
-static void test_deletion_time__follows_a_clock_that_is_set_back(void **state)
+static void test_deletion_time__follows_a_clock_that_is_set_back(void **)
 {
     struct deletion_time time = {.n = 0};
 
-    (void)state;
     look(&time, 1000, 30 * HOUR_MS, YEAR_MS);
     assert_int_equal(deletion_time_at(&time, 30 * HOUR_MS), BEGIN + 30 * HOUR_MS + YEAR_MS);
     look(&time, 30 * HOUR_MS, 30 * HOUR_MS + 60000, 0);
     assert_int_equal(deletion_time_at(&time, 31 * HOUR_MS), BEGIN + 31 * HOUR_MS);
 }
 
-static void test_deletion_time__distrusts_a_clock_far_ahead_of_the_log(void **state)
+static void test_deletion_time__distrusts_a_clock_far_ahead_of_the_log(void **)
 {
     struct deletion_time time = {.n = 0};
 
-    (void)state;
     deletion_time_poll(&time, 1000, BEGIN + YEAR_MS, BEGIN);
     assert_int_equal(deletion_time_at(&time, 1000), 0);
     deletion_time_poll(&time, 5000, BEGIN + YEAR_MS, BEGIN);

@@ -32,27 +32,23 @@ static struct surroundings {
     bool expects_disk;
 } around;
 
-bool repair_is_behind(struct repair *repair)
+bool repair_is_behind(struct repair *)
 {
-    (void)repair;
     return around.is_repair_behind;
 }
 
-void repair_note_findings(struct repair *repair, struct file_findings findings)
+void repair_note_findings(struct repair *, struct file_findings findings)
 {
-    (void)repair;
     around.findings = findings;
 }
 
-void repair_expect_disk(struct repair *repair, bool is_expected)
+void repair_expect_disk(struct repair *, bool is_expected)
 {
-    (void)repair;
     around.expects_disk = is_expected;
 }
 
-bool site_link_allows_stale(const struct site_link *link, uint64_t *age_ms)
+bool site_link_allows_stale(const struct site_link *, uint64_t *age_ms)
 {
-    (void)link;
     *age_ms = 0;
     return around.may_serve_stale;
 }
@@ -142,9 +138,8 @@ static void close_watch(void)
     scripted_close();
 }
 
-static void test_watch__reports_missing_files_until_they_are_back(void **state)
+static void test_watch__reports_missing_files_until_they_are_back(void **)
 {
-    (void)state;
     open_watch("mgom");
     assert_int_equal(log_count_during(run_for, 100), 1);
     assert_false(around.findings.is_unchecked);
@@ -165,7 +160,7 @@ static void test_watch__reports_missing_files_until_they_are_back(void **state)
     close_watch();
 }
 
-static void test_watch__needs_a_current_catalog_unless_the_site_may_be_stale(void **state)
+static void test_watch__needs_a_current_catalog_unless_the_site_may_be_stale(void **)
 {
     static const struct {
         const char *name;
@@ -176,7 +171,6 @@ static void test_watch__needs_a_current_catalog_unless_the_site_may_be_stale(voi
         {"a standby site without a quorum", true, true, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         open_watch("g");
         scripted_log.status.has_quorum = !rows[i].lacks_quorum;
@@ -190,9 +184,8 @@ static void test_watch__needs_a_current_catalog_unless_the_site_may_be_stale(voi
     }
 }
 
-static void test_watch__keeps_its_findings_while_the_repair_is_behind(void **state)
+static void test_watch__keeps_its_findings_while_the_repair_is_behind(void **)
 {
-    (void)state;
     open_watch("mgm");
     around.is_repair_behind = true;
     run_for(SECOND_MS);
@@ -206,11 +199,10 @@ static void test_watch__keeps_its_findings_while_the_repair_is_behind(void **sta
     close_watch();
 }
 
-static void test_watch__notices_a_deleted_directory_and_restores_it(void **state)
+static void test_watch__notices_a_deleted_directory_and_restores_it(void **)
 {
     char path[256];
 
-    (void)state;
     open_watch("g");
     run_for(SECOND_MS);
     scripted_file_path(blob(0), path);
@@ -273,7 +265,7 @@ static void store_large_blob(size_t size)
     scripted_write_file(content);
 }
 
-static void test_scrub__finds_each_bad_copy_that_the_log_lists_here(void **state)
+static void test_scrub__finds_each_bad_copy_that_the_log_lists_here(void **)
 {
     static const struct {
         const char *blobs, *findings;
@@ -284,7 +276,6 @@ static void test_scrub__finds_each_bad_copy_that_the_log_lists_here(void **state
         {"gg", "------", 2, 0, 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         open_node(rows[i].blobs);
         open_scrub(0);
@@ -305,9 +296,8 @@ static void expect_healed(const char *when, unsigned in_last_pass, unsigned in_t
     EXPECT(when, scrubbed().pass.healed, in_this_pass);
 }
 
-static void test_scrub__a_copy_is_healed_once_the_disk_and_the_log_have_it(void **state)
+static void test_scrub__a_copy_is_healed_once_the_disk_and_the_log_have_it(void **)
 {
-    (void)state;
     open_node("mmm");
     open_scrub(0);
     run_pass();
@@ -326,7 +316,7 @@ static void test_scrub__a_copy_is_healed_once_the_disk_and_the_log_have_it(void 
     close_scrub();
 }
 
-static void test_scrub__begins_by_itself_after_the_interval_if_it_has_a_rate(void **state)
+static void test_scrub__begins_by_itself_after_the_interval_if_it_has_a_rate(void **)
 {
     static const struct {
         const char *name;
@@ -340,7 +330,6 @@ static void test_scrub__begins_by_itself_after_the_interval_if_it_has_a_rate(voi
         {"no rate", 0, 11, false},
     };
 
-    (void)state;
     open_node("g");
     for (size_t i = 0; i < COUNT(rows); i++) {
         const struct scrub_state saved = {.pass.started_ms = clock_wall_ms() -
@@ -355,9 +344,8 @@ static void test_scrub__begins_by_itself_after_the_interval_if_it_has_a_rate(voi
     scripted_close();
 }
 
-static void test_scrub__reads_at_its_rate_in_bounded_steps(void **state)
+static void test_scrub__reads_at_its_rate_in_bounded_steps(void **)
 {
-    (void)state;
     open_node("");
     store_large_blob(5 * MIB);
     open_scrub(0);
@@ -376,11 +364,10 @@ static void test_scrub__reads_at_its_rate_in_bounded_steps(void **state)
     close_scrub();
 }
 
-static void test_scrub__continues_a_pass_at_its_rate_after_a_restart(void **state)
+static void test_scrub__continues_a_pass_at_its_rate_after_a_restart(void **)
 {
     const uint64_t slow_rate = 512; /* A small blob takes eight seconds. */
 
-    (void)state;
     open_node("gggggg");
     open_scrub(0);
     scrub_start(scrub, slow_rate);
@@ -396,9 +383,8 @@ static void test_scrub__continues_a_pass_at_its_rate_after_a_restart(void **stat
     close_scrub();
 }
 
-static void test_scrub__reads_nothing_more_while_it_closes(void **state)
+static void test_scrub__reads_nothing_more_while_it_closes(void **)
 {
-    (void)state;
     open_node("md");
     open_scrub(0);
     scrub_start(scrub, 0);

@@ -7,7 +7,7 @@
 
 #define DAY_MS (24ull * 3600 * 1000)
 
-static void test_expiry__reads_what_builds_write(void **state)
+static void test_expiry__reads_what_builds_write(void **)
 {
     static const struct {
         const char *text;
@@ -28,13 +28,12 @@ static void test_expiry__reads_what_builds_write(void **state)
                  {"99999999w", 0},
                  {"14 d", 0}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         assert_int_equal(expiry_parse(bytes_of_string(cases[i].text)), cases[i].ms);
     }
 }
 
-static void test_expiry__finds_its_label_however_it_is_spelled(void **state)
+static void test_expiry__finds_its_label_however_it_is_spelled(void **)
 {
     static const struct {
         const char *text;
@@ -47,7 +46,6 @@ static void test_expiry__finds_its_label_however_it_is_spelled(void **state)
                  {"\"\\u007", false},
                  {"", false}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         assert_int_equal(first_image_may_have(bytes_of_string(cases[i].text), "quay.expires-after"),
                          cases[i].may_have);

@@ -33,11 +33,10 @@ static size_t round_at(struct world *world, uint64_t now_ms)
     return n;
 }
 
-static void test_shards__one_that_fails_costs_a_file_now_and_then(void **state)
+static void test_shards__one_that_fails_costs_a_file_now_and_then(void **)
 {
     struct world world = {.is_failing = false};
 
-    (void)state;
     for (size_t i = 0; i < N_BLOBS - 1; i++) {
         world.is_bad[i] = true;
     }
@@ -56,11 +55,10 @@ static void test_shards__one_that_fails_costs_a_file_now_and_then(void **state)
     assert_int_equal(round_at(&world, 2 * (uint64_t)FAILING_RETRY_MS + 1), N_BLOBS - 2);
 }
 
-static void test_shards__a_bad_name_does_not_keep_its_neighbours_waiting(void **state)
+static void test_shards__a_bad_name_does_not_keep_its_neighbours_waiting(void **)
 {
     struct world world = {.is_bad = {true}};
 
-    (void)state;
     assert_int_equal(round_at(&world, 0), N_BLOBS);
     world.is_filed[1] = world.is_filed[2] = false;
     for (uint64_t i = 1; i <= 4; i++) {

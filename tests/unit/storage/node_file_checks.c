@@ -139,11 +139,10 @@ static void expect_statement(size_t n_blobs, size_t n_bytes, size_t n_damaged)
     json_decref(json);
 }
 
-static void test_prover__proves_only_good_files_and_has_bad_ones_repaired(void **state)
+static void test_prover__proves_only_good_files_and_has_bad_ones_repaired(void **)
 {
     const struct bytes layers[] = {scripted_numbered(0), scripted_numbered(1)};
 
-    (void)state;
     for (enum file file = GOOD; file < FILE_KINDS; file++) {
         for (size_t odd = 0; odd < 2; odd++) {
             const size_t n_good = file == GOOD ? 2 : 1, n_bad = file != GOOD && file != UNLISTED;
@@ -165,9 +164,8 @@ static void test_prover__proves_only_good_files_and_has_bad_ones_repaired(void *
     }
 }
 
-static void test_prover__reads_a_large_file_to_its_end(void **state)
+static void test_prover__reads_a_large_file_to_its_end(void **)
 {
-    (void)state;
     for (int is_good = 0; is_good <= 1; is_good++) {
         struct bytes layer;
 
@@ -182,11 +180,10 @@ static void test_prover__reads_a_large_file_to_its_end(void **state)
     }
 }
 
-static void test_prover__names_a_limited_number_of_bad_files_but_repairs_all(void **state)
+static void test_prover__names_a_limited_number_of_bad_files_but_repairs_all(void **)
 {
     struct bytes layers[PROOF_DAMAGED_MAX + 1];
 
-    (void)state;
     open_prover();
     for (size_t i = 0; i <= PROOF_DAMAGED_MAX; i++) {
         layers[i] = scripted_numbered(i);
@@ -199,12 +196,11 @@ static void test_prover__names_a_limited_number_of_bad_files_but_repairs_all(voi
     close_prover();
 }
 
-static void test_prover__waits_a_while_for_the_files_of_small_content(void **state)
+static void test_prover__waits_a_while_for_the_files_of_small_content(void **)
 {
     const struct bytes layer = scripted_numbered(0);
     const struct digest digest = scripted_digest(layer);
 
-    (void)state;
     open_prover();
     SCRIPTED_APPLY(command_blob_commit_content, text_of("ci"), text_of(SCRIPTED_REPOSITORY),
                    &digest, 0, layer);
@@ -218,7 +214,7 @@ static void test_prover__waits_a_while_for_the_files_of_small_content(void **sta
     close_prover();
 }
 
-static void test_prover__repeats_an_unheard_statement_while_it_is_wanted(void **state)
+static void test_prover__repeats_an_unheard_statement_while_it_is_wanted(void **)
 {
     static const struct {
         const char *name;
@@ -231,7 +227,6 @@ static void test_prover__repeats_an_unheard_statement_while_it_is_wanted(void **
         {"the proof is closed", false, (uint64_t)PROOF_OPEN_MS, 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         open_prover();
         ask_for_good_layer();
@@ -249,9 +244,8 @@ static void test_prover__repeats_an_unheard_statement_while_it_is_wanted(void **
     }
 }
 
-static void test_prover__states_nothing_after_a_close(void **state)
+static void test_prover__states_nothing_after_a_close(void **)
 {
-    (void)state;
     open_prover();
     ask_for_good_layer();
     scripted.interrupt_work = begin_close;
@@ -306,9 +300,8 @@ static void check_search(enum file file, size_t odd, bool is_running)
     scripted_close();
 }
 
-static void test_search__finds_listed_files_that_are_absent_or_have_another_size(void **state)
+static void test_search__finds_listed_files_that_are_absent_or_have_another_size(void **)
 {
-    (void)state;
     for (enum file file = MISSING; file < FILE_KINDS; file++) {
         for (size_t odd = 0; odd < 2; odd++) {
             check_search(file, odd, true);
@@ -317,11 +310,10 @@ static void test_search__finds_listed_files_that_are_absent_or_have_another_size
     }
 }
 
-static void test_search__believes_the_digest_of_a_file_rather_than_its_recorded_size(void **state)
+static void test_search__believes_the_digest_of_a_file_rather_than_its_recorded_size(void **)
 {
     const struct digest digest = scripted_digest(scripted_numbered(0));
 
-    (void)state;
     scripted_log_open("---");
     SCRIPTED_APPLY(command_blob_commit, text_of("ci"), text_of(SCRIPTED_REPOSITORY), &digest,
                    SCRIPTED_NUMBERED_SIZE + 1, 0, IDS(1, 2), scripted.fixture.time_ms);
@@ -332,12 +324,11 @@ static void test_search__believes_the_digest_of_a_file_rather_than_its_recorded_
     scripted_close();
 }
 
-static void test_search__leaves_out_a_copy_that_is_given_up_meanwhile(void **state)
+static void test_search__leaves_out_a_copy_that_is_given_up_meanwhile(void **)
 {
     const struct digest digests[] = {scripted_digest(scripted_numbered(0)),
                                      scripted_digest(scripted_numbered(1))};
 
-    (void)state;
     for (size_t gone = 0; gone < 2; gone++) {
         scripted_log_open("---");
         add_blob(scripted_numbered(0), MISSING);
@@ -350,9 +341,8 @@ static void test_search__leaves_out_a_copy_that_is_given_up_meanwhile(void **sta
     }
 }
 
-static void test_search__goes_through_the_catalog_in_pages(void **state)
+static void test_search__goes_through_the_catalog_in_pages(void **)
 {
-    (void)state;
     scripted_log_open("---");
     for (size_t i = 0; i <= MISSING_FILES_PAGE; i++) {
         add_blob(scripted_numbered(i), MISSING);
@@ -381,11 +371,10 @@ static size_t count_audit_records(const char *kind)
     return n;
 }
 
-static void test_damage_report__records_each_finding_once(void **state)
+static void test_damage_report__records_each_finding_once(void **)
 {
     const struct digest digest = scripted_digest(scripted_numbered(1));
 
-    (void)state;
     for (int is_applied = 0; is_applied <= 1; is_applied++) {
         struct damage_report report;
         struct periodic job;

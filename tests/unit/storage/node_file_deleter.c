@@ -80,9 +80,8 @@ int clock_gettime(clockid_t clock, struct timespec *out)
     return 0;
 }
 
-uint64_t log_time_now(struct log_time *clock)
+uint64_t log_time_now(struct log_time *)
 {
-    (void)clock;
     return fixture.time_ms + DAY_S * UINT64_C(1000);
 }
 
@@ -95,9 +94,8 @@ int uv_timer_start(uv_timer_t *timer, uv_timer_cb cb, uint64_t timeout, uint64_t
     return 0;
 }
 
-int uv_queue_work(uv_loop_t *loop, uv_work_t *work, uv_work_cb work_cb, uv_after_work_cb after_cb)
+int uv_queue_work(uv_loop_t *, uv_work_t *work, uv_work_cb work_cb, uv_after_work_cb after_cb)
 {
-    (void)loop;
     assert_null(node.work);
     work->work_cb = work_cb;
     work->after_work_cb = after_cb;
@@ -105,9 +103,8 @@ int uv_queue_work(uv_loop_t *loop, uv_work_t *work, uv_work_cb work_cb, uv_after
     return 0;
 }
 
-void control_status(struct control *control, struct consensus_status *out)
+void control_status(struct control *, struct consensus_status *out)
 {
-    (void)control;
     *out = (struct consensus_status){.id = SELF, .has_quorum = true};
 }
 
@@ -118,44 +115,37 @@ void control_propose(struct worker *worker, struct control_propose *request, con
     node.proposal = request;
 }
 
-void control_read(struct worker *worker, struct control_read *request, control_read_cb cb)
+void control_read(struct worker *, struct control_read *request, control_read_cb cb)
 {
-    (void)worker;
     assert_null(node.read);
     request->cb = cb;
     node.read = request;
 }
 
-uint64_t peers_self(const struct peers *peers)
+uint64_t peers_self(const struct peers *)
 {
-    (void)peers;
     return SELF;
 }
 
-void peer_request_header(struct peer_request *request, const char *name, struct bytes value)
+void peer_request_header(struct peer_request *, const char *name, struct bytes value)
 {
-    (void)request;
     (void)value;
     fail_msg("nothing here sends the header %s", name);
 }
 
-enum error uploads_check_space(struct uploads *uploads, struct reason *why)
+enum error uploads_check_space(struct uploads *, struct reason *)
 {
-    (void)uploads;
-    (void)why;
     return node.lacks_space ? ERROR_FULL : OK;
 }
 
-void repair_status(struct repair *repair, struct repair_status *out)
+void repair_status(struct repair *, struct repair_status *out)
 {
-    (void)repair;
     *out = node.repair;
 }
 
-void repair_note_holder(struct repair *repair, uint64_t member, const struct digest *digest,
+void repair_note_holder(struct repair *, uint64_t member, const struct digest *digest,
                         uint64_t as_of_ms)
 {
-    (void)repair;
     assert_int_equal(member, SELF);
     assert_in_range(as_of_ms, 1, fixture.time_ms);
     assert_true(node.n_noted < COUNT(node.noted));
@@ -227,9 +217,8 @@ static void start_deleter(void)
     settle();
 }
 
-static void closed_cb(void *data)
+static void closed_cb(void *)
 {
-    (void)data;
     node.deleter = NULL;
 }
 
@@ -257,9 +246,8 @@ static uint64_t count_errors(void)
     return health.n_errors;
 }
 
-static int setup(void **state)
+static int setup(void **)
 {
-    (void)state;
     log_set_level(LOG_LEVEL_NONE);
     memset(&node, 0, sizeof node);
     node.now_ms = 1000;
@@ -276,9 +264,8 @@ static int setup(void **state)
     return 0;
 }
 
-static int teardown(void **state)
+static int teardown(void **)
 {
-    (void)state;
     if (node.deleter != NULL) {
         stop_deleter();
     }
@@ -371,13 +358,12 @@ static bool was_noted(const struct blob *blob)
 
 /* --- drops ------------------------------------------------------------------------------------ */
 
-static void test_drops__remove_the_files_of_a_long_list_and_no_other(void **state)
+static void test_drops__remove_the_files_of_a_long_list_and_no_other(void **)
 {
     const uint64_t n_errors = count_errors();
     const struct blob live = blob_in(0xff);
     struct blob dropped[3];
 
-    (void)state;
     write_file(&live);
     record(&live, BOTH);
     for (size_t i = 0; i < COUNT(dropped); i++) {
@@ -403,11 +389,10 @@ static void test_drops__remove_the_files_of_a_long_list_and_no_other(void **stat
     assert_int_equal(count_errors(), n_errors);
 }
 
-static void test_drops__spare_content_that_was_pushed_again_also_after_a_restart(void **state)
+static void test_drops__spare_content_that_was_pushed_again_also_after_a_restart(void **)
 {
     const struct blob again = blob_in(0xff), gone = blob_in(0xff);
 
-    (void)state;
     write_file(&gone);
     drop(again.digest);
     MUST(command_collection_put, ADMIN, &(struct collection_setting){GRACE_DEFAULT_MS});
@@ -431,7 +416,7 @@ static void restart_node(void)
     start_deleter();
 }
 
-static void test_drops__from_before_a_start_are_decided_again_by_the_log(void **state)
+static void test_drops__from_before_a_start_are_decided_again_by_the_log(void **)
 {
     const struct blob gone = blob_in(0xff), listed = blob_in(0xff), on_its_way = blob_in(0xff);
     const struct blob gone_too = blob_in(0xff);
@@ -439,7 +424,6 @@ static void test_drops__from_before_a_start_are_decided_again_by_the_log(void **
     uint64_t as_of_ms;
     struct catalog_txn txn;
 
-    (void)state;
     for (size_t i = 0; i < COUNT(blobs); i++) {
         drop(blobs[i]->digest);
         write_file(blobs[i]);
@@ -464,12 +448,11 @@ static void test_drops__from_before_a_start_are_decided_again_by_the_log(void **
     catalog_read_end(&txn);
 }
 
-static void test_drops__spare_an_old_file_of_content_that_the_catalog_has_again(void **state)
+static void test_drops__spare_an_old_file_of_content_that_the_catalog_has_again(void **)
 {
     const struct blob blob = blob_in(0xff);
     uint64_t index;
 
-    (void)state;
     write_file(&blob);
     drop(blob.digest);
     record(&blob, BOTH);
@@ -479,12 +462,11 @@ static void test_drops__spare_an_old_file_of_content_that_the_catalog_has_again(
     assert_int_equal(fixture.index, index); /* Nothing is in doubt, so nothing is proposed. */
 }
 
-static void test_drops__an_error_of_the_disk_is_a_failure_of_the_job(void **state)
+static void test_drops__an_error_of_the_disk_is_a_failure_of_the_job(void **)
 {
     const uint64_t n_errors = count_errors();
     const struct blob blob = blob_in(0xff);
 
-    (void)state;
     drop(blob.digest);
     break_directory(0xff);
     run_for(INTERVAL_MS);
@@ -494,7 +476,7 @@ static void test_drops__an_error_of_the_disk_is_a_failure_of_the_job(void **stat
 
 /* --- the walk --------------------------------------------------------------------------------- */
 
-static void test_walk__drops_unknown_files_and_reports_only_good_unlisted_copies(void **state)
+static void test_walk__drops_unknown_files_and_reports_only_good_unlisted_copies(void **)
 {
     static const struct {
         const char *name;
@@ -512,7 +494,6 @@ static void test_walk__drops_unknown_files_and_reports_only_good_unlisted_copies
     };
     struct blob blobs[COUNT(rows)];
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         blobs[i] = blob_in(0x01);
         write_file(&blobs[i]);
@@ -535,11 +516,10 @@ static void test_walk__drops_unknown_files_and_reports_only_good_unlisted_copies
     assert_int_equal(node.n_noted, 2);
 }
 
-static void test_walk__looks_for_lost_content_out_of_turn(void **state)
+static void test_walk__looks_for_lost_content_out_of_turn(void **)
 {
     struct blob blobs[4];
 
-    (void)state;
     for (size_t i = 0; i < COUNT(blobs); i++) {
         blobs[i] = blob_in((uint8_t)(0xf0 + i));
         record(&blobs[i], NOBODY);
@@ -554,12 +534,11 @@ static void test_walk__looks_for_lost_content_out_of_turn(void **state)
     assert_true(was_noted(&blobs[1]) && was_noted(&blobs[3]));
 }
 
-static void test_walk__reports_lost_content_in_batches(void **state)
+static void test_walk__reports_lost_content_in_batches(void **)
 {
     static struct small_blob files[REPAIR_BATCH_MAX + 1];
     static struct blob blobs[COUNT(files)];
 
-    (void)state;
     for (size_t i = 0; i < COUNT(blobs); i++) {
         snprintf(blobs[i].text, sizeof blobs[i].text, "lost %zu", i);
         blobs[i].digest = digest_of_text(blobs[i].text);
@@ -574,22 +553,20 @@ static void test_walk__reports_lost_content_in_batches(void **state)
     assert_int_equal(node.n_noted, REPAIR_BATCH_MAX);
 }
 
-static void test_walk__a_directory_that_cannot_be_read_is_a_failure_of_the_job(void **state)
+static void test_walk__a_directory_that_cannot_be_read_is_a_failure_of_the_job(void **)
 {
     const uint64_t n_errors = count_errors();
 
-    (void)state;
     break_directory(0x01);
     run_for(3 * INTERVAL_MS);
     assert_int_equal(count_errors(), n_errors + 1);
 }
 
-static void test_walk__drops_nothing_while_the_node_stops_or_the_job_closes(void **state)
+static void test_walk__drops_nothing_while_the_node_stops_or_the_job_closes(void **)
 {
     const struct blob first = blob_in(0x00), second = blob_in(0x01);
     const uint64_t index = fixture.index;
 
-    (void)state;
     write_file(&first);
     write_file(&second);
     node.self.is_stopping = true;
@@ -604,7 +581,7 @@ static void test_walk__drops_nothing_while_the_node_stops_or_the_job_closes(void
 
 /* --- quarantine ------------------------------------------------------------------------------- */
 
-static void test_quarantine__a_full_disk_keeps_only_the_last_trace_of_content(void **state)
+static void test_quarantine__a_full_disk_keeps_only_the_last_trace_of_content(void **)
 {
     static const struct {
         const char *name;
@@ -621,7 +598,6 @@ static void test_quarantine__a_full_disk_keeps_only_the_last_trace_of_content(vo
         {"the disk has room", true, BOTH, .stays = true},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         const size_t n_before = test_directory_count(node.directory.path, "quarantine");
         const struct blob blob = blob_in(0xff);

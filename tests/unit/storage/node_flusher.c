@@ -70,9 +70,8 @@ static void expect_next_round_after(uint64_t ms)
     assert_non_null(scripted_log.read);
 }
 
-static void test_flusher__files_what_belongs_here(void **state)
+static void test_flusher__files_what_belongs_here(void **)
 {
-    (void)state;
     open_flusher("----");
     scripted_pass(TICK_MS);
     assert_null(scripted_log.read);
@@ -102,11 +101,10 @@ static void block_directory(struct bytes content)
     assert_int_equal(durable_write(path, name, 0600, text_of("no directory"), NULL), OK);
 }
 
-static void test_flusher__reports_no_file_that_it_could_not_write(void **state)
+static void test_flusher__reports_no_file_that_it_could_not_write(void **)
 {
     static const char *const contents[] = {"one", "another"};
 
-    (void)state;
     for (size_t bad = 0; bad < 2; bad++) {
         const struct digest digest = digest_of_text(contents[bad]);
 
@@ -123,9 +121,8 @@ static void test_flusher__reports_no_file_that_it_could_not_write(void **state)
     }
 }
 
-static void test_flusher__writes_nothing_on_a_full_disk_or_from_a_stale_catalog(void **state)
+static void test_flusher__writes_nothing_on_a_full_disk_or_from_a_stale_catalog(void **)
 {
-    (void)state;
     open_flusher("---");
     push(text_of("small"), "1");
     scripted_pass(TICK_MS);
@@ -139,11 +136,10 @@ static void test_flusher__writes_nothing_on_a_full_disk_or_from_a_stale_catalog(
 }
 
 /* The log drops the bytes only when it applies a report. */
-static void test_flusher__reminds_the_log_if_a_third_member_is_late(void **state)
+static void test_flusher__reminds_the_log_if_a_third_member_is_late(void **)
 {
     const struct digest digest = digest_of_text("small");
 
-    (void)state;
     open_flusher("---");
     push(text_of("small"), "1");
     site_hold(&scripted.fixture, 1, &digest, true);
@@ -159,9 +155,8 @@ static void test_flusher__reminds_the_log_if_a_third_member_is_late(void **state
     close_flusher();
 }
 
-static void test_flusher__repeats_a_lost_report_and_pauses_after_a_refused_one(void **state)
+static void test_flusher__repeats_a_lost_report_and_pauses_after_a_refused_one(void **)
 {
-    (void)state;
     open_flusher("---");
     push(text_of("small"), "1");
     begin_round();
@@ -173,12 +168,11 @@ static void test_flusher__repeats_a_lost_report_and_pauses_after_a_refused_one(v
     close_flusher();
 }
 
-static void test_flusher__a_round_has_eight_mebibytes_and_the_next_follows_at_once(void **state)
+static void test_flusher__a_round_has_eight_mebibytes_and_the_next_follows_at_once(void **)
 {
     const size_t n = 8 * 1024 * 1024 / UNFILED_SIZE_MAX + 1;
     size_t n_filed = 0;
 
-    (void)state;
     open_flusher("---");
     for (size_t i = 0; i < n; i++) {
         push(scripted_content(UNFILED_SIZE_MAX - i, NULL), "1");
@@ -194,9 +188,8 @@ static void test_flusher__a_round_has_eight_mebibytes_and_the_next_follows_at_on
     close_flusher();
 }
 
-static void test_flusher__proposes_nothing_while_the_node_stops(void **state)
+static void test_flusher__proposes_nothing_while_the_node_stops(void **)
 {
-    (void)state;
     open_flusher("---");
     push(text_of("small"), "1");
     scripted_pass(TICK_MS);
@@ -207,9 +200,8 @@ static void test_flusher__proposes_nothing_while_the_node_stops(void **state)
     close_flusher();
 }
 
-static void test_flusher__a_close_waits_for_one_report_and_begins_no_other(void **state)
+static void test_flusher__a_close_waits_for_one_report_and_begins_no_other(void **)
 {
-    (void)state;
     open_flusher("---");
     for (size_t i = 0; i < 257; i++) { /* One more than a report holds. */
         push(scripted_content(2 + i, NULL), "1");
@@ -254,9 +246,8 @@ static void expect_batch(uint64_t member, const char *contents, bool is_present,
     }
 }
 
-static void test_updates__a_batch_has_one_member_one_kind_and_the_oldest_time(void **state)
+static void test_updates__a_batch_has_one_member_one_kind_and_the_oldest_time(void **)
 {
-    (void)state;
     holder_updates_init(&updates);
     add(1, "a", true, 20);
     add(2, "b", true, 5);
@@ -276,9 +267,8 @@ static void test_updates__a_batch_has_one_member_one_kind_and_the_oldest_time(vo
     holder_updates_release(&updates);
 }
 
-static void test_updates__only_a_loss_is_kept_if_the_log_was_not_told(void **state)
+static void test_updates__only_a_loss_is_kept_if_the_log_was_not_told(void **)
 {
-    (void)state;
     holder_updates_init(&updates);
     add(1, "a", true, 10);
     add(1, "b", false, 20);
@@ -291,9 +281,8 @@ static void test_updates__only_a_loss_is_kept_if_the_log_was_not_told(void **sta
     holder_updates_release(&updates);
 }
 
-static void test_updates__are_dropped_beyond_the_limit(void **state)
+static void test_updates__are_dropped_beyond_the_limit(void **)
 {
-    (void)state;
     holder_updates_init(&updates);
     for (size_t i = 0; i <= HOLDER_NOTES_MAX; i++) {
         add(1, "a", true, 10);

@@ -11,17 +11,15 @@
 #define TICK_MS     1000u
 #define WAITING_MAX 1000u
 
-static int setup(void **state)
+static int setup(void **)
 {
-    (void)state;
     scripted_log_open("---");
     scripted.content.forgets = forgets_open(&scripted.worker.loop);
     return 0;
 }
 
-static int teardown(void **state)
+static int teardown(void **)
 {
-    (void)state;
     forgets_close(scripted.content.forgets);
     scripted_close();
     return 0;
@@ -33,11 +31,10 @@ static void forget_in_vain(uint64_t member, const char *uuid)
     scripted_answer(member, NO_CONNECTION);
 }
 
-static void test_forget__is_repeated_until_the_member_answers(void **state)
+static void test_forget__is_repeated_until_the_member_answers(void **)
 {
     static const unsigned answers[] = {NO_CONNECTION, CUT, TIMED_OUT, 500, 404};
 
-    (void)state;
     forget_upload_at(&scripted.worker, 2, "a");
     for (size_t i = 0; i < sizeof answers / sizeof answers[0]; i++) {
         assert_string_equal(scripted_call(2)->line, "DELETE /internal/v1/uploads/a");
@@ -47,9 +44,8 @@ static void test_forget__is_repeated_until_the_member_answers(void **state)
     assert_string_equal(scripted_awaited().text, "");
 }
 
-static void test_forget__tries_each_member_once_and_sends_the_rest_when_it_is_back(void **state)
+static void test_forget__tries_each_member_once_and_sends_the_rest_when_it_is_back(void **)
 {
-    (void)state;
     for (size_t i = 0; i < 3; i++) {
         forget_in_vain(2, "a");
         forget_in_vain(3, "b");
@@ -63,9 +59,8 @@ static void test_forget__tries_each_member_once_and_sends_the_rest_when_it_is_ba
     scripted_answer(3, 204);
 }
 
-static void test_forget__waits_while_the_member_is_down_or_the_node_stops(void **state)
+static void test_forget__waits_while_the_member_is_down_or_the_node_stops(void **)
 {
-    (void)state;
     forget_in_vain(2, "a");
     scripted.down = "2";
     scripted_pass(TICK_MS);
@@ -78,9 +73,8 @@ static void test_forget__waits_while_the_member_is_down_or_the_node_stops(void *
     scripted_answer(2, 204);
 }
 
-static void test_forget__ends_when_the_member_has_dropped_the_upload_by_itself(void **state)
+static void test_forget__ends_when_the_member_has_dropped_the_upload_by_itself(void **)
 {
-    (void)state;
     forget_upload_at(&scripted.worker, 2, "a");
     scripted_pass((uint64_t)UPLOADS_IDLE_MS);
     scripted_answer(2, TIMED_OUT);
@@ -90,9 +84,8 @@ static void test_forget__ends_when_the_member_has_dropped_the_upload_by_itself(v
     assert_int_equal(scripted.n_calls, 2);
 }
 
-static void test_forget__drops_the_oldest_beyond_the_limit(void **state)
+static void test_forget__drops_the_oldest_beyond_the_limit(void **)
 {
-    (void)state;
     forget_in_vain(3, "oldest");
     for (size_t i = 0; i < WAITING_MAX; i++) {
         forget_in_vain(2, "a");

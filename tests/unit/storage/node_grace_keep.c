@@ -24,21 +24,18 @@ static struct worker worker = {.log_time = &log_time};
 static uint64_t steady_lead_ms, agreed_lead_ms;
 static enum error log_error;
 
-uint64_t log_time_now(struct log_time *clock)
+uint64_t log_time_now(struct log_time *)
 {
-    (void)clock;
     return fixture.time_ms + steady_lead_ms;
 }
 
-uint64_t agreed_time_ms(const struct worker *asking)
+uint64_t agreed_time_ms(const struct worker *)
 {
-    (void)asking;
     return fixture.time_ms + agreed_lead_ms;
 }
 
-void control_propose(struct worker *asking, struct control_propose *request, control_propose_cb cb)
+void control_propose(struct worker *, struct control_propose *request, control_propose_cb cb)
 {
-    (void)asking;
     assert_int_equal(fixture_apply(&fixture, &request->bytes), OK);
     cb(request, log_error, &fixture.result);
 }
@@ -163,7 +160,7 @@ static bool needs_renewal(void)
     return READ(manifest_grace_is_short(&worker, &txn, text_of(WEB), &digest));
 }
 
-static void test_manifest__needs_a_renewal_unless_something_lasting_keeps_it(void **state)
+static void test_manifest__needs_a_renewal_unless_something_lasting_keeps_it(void **)
 {
     static const struct {
         const char *name;
@@ -184,7 +181,6 @@ static void test_manifest__needs_a_renewal_unless_something_lasting_keeps_it(voi
         {"the grace period of a deletion", delete_its_index, LEVEL_10, true},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         open_catalog(rows[i].level);
         rows[i].prepare();
@@ -193,9 +189,8 @@ static void test_manifest__needs_a_renewal_unless_something_lasting_keeps_it(voi
     }
 }
 
-static void test_manifest__needs_a_renewal_if_either_clock_finds_the_catalog_old(void **state)
+static void test_manifest__needs_a_renewal_if_either_clock_finds_the_catalog_old(void **)
 {
-    (void)state;
     open_catalog(LEVEL_10);
     push_tagged();
     steady_lead_ms = agreed_lead_ms = GRACE_MS / 2;
@@ -224,9 +219,8 @@ static enum error renew(const char *content, enum error answer)
     return status;
 }
 
-static void test_renewal__succeeds_only_for_content_that_the_log_still_has(void **state)
+static void test_renewal__succeeds_only_for_content_that_the_log_still_has(void **)
 {
-    (void)state;
     open_catalog(LEVEL_10);
     push_long_ago();
     assert_int_equal(renew(IMAGE, OK), OK);

@@ -45,12 +45,11 @@ static void assert_image(const struct lost_images *lost, size_t i, const char *r
     assert_string_equal(json_string_value(json_array_get(missing, 0)), text);
 }
 
-static void test_lost__images_are_named_with_what_they_lack(void **state)
+static void test_lost__images_are_named_with_what_they_lack(void **)
 {
     struct catalog_fixture fixture;
     struct lost_images lost;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_FIRST);
     fixture_image(&fixture, "dev/api", "api", "2.0");
@@ -78,12 +77,11 @@ static void test_lost__images_are_named_with_what_they_lack(void **state)
     fixture_end(&fixture);
 }
 
-static void test_lost__a_platform_is_named_by_the_tag_of_its_index(void **state)
+static void test_lost__a_platform_is_named_by_the_tag_of_its_index(void **)
 {
     struct catalog_fixture fixture;
     struct lost_images lost;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_FIRST);
     fixture_image(&fixture, "dev/web", "0", NULL);
@@ -128,7 +126,7 @@ static void assert_change(const json_t *list, size_t i, const char *command, con
     }
 }
 
-static void test_doubtful__changes_are_told_by_name(void **state)
+static void test_doubtful__changes_are_told_by_name(void **)
 {
     struct manifest_put put = fixture_put_of("dev/web", "image");
     struct command_id id = {{1}};
@@ -136,7 +134,6 @@ static void test_doubtful__changes_are_told_by_name(void **state)
     struct buffer command;
     json_t *list = json_array();
 
-    (void)state;
     put.tags = &tag;
     put.n_tags = 1;
     command = fixture_command();

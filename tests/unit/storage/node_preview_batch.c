@@ -52,7 +52,7 @@ static struct bytes list_of(const char *text, struct buffer *out)
     return buffer_view(out);
 }
 
-static void test_batch__agrees_with_single_previews(void **state)
+static void test_batch__agrees_with_single_previews(void **)
 {
     const struct retention_rule *drafts[CASES_N + 1] = {NULL};
     struct buffer repositories[CASES_N], tags[CASES_N];
@@ -60,7 +60,6 @@ static void test_batch__agrees_with_single_previews(void **state)
     struct catalog_fixture fixture;
     json_t *results;
 
-    (void)state;
     fill(&fixture);
     for (size_t i = 0; i < CASES_N; i++) {
         rules[i] = (struct retention_rule){

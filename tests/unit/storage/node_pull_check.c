@@ -46,9 +46,8 @@ static struct verdict outcome;
 
 static struct cold_sample *bucket_question;
 
-static void ask_bucket(struct worker *worker, struct cold_sample *sample)
+static void ask_bucket(struct worker *, struct cold_sample *sample)
 {
-    (void)worker;
     assert_null(bucket_question);
     bucket_question = sample;
 }
@@ -85,9 +84,8 @@ static struct verdict propose(void)
     return verdict;
 }
 
-static void checked_cb(void *data)
+static void checked_cb(void *)
 {
-    (void)data;
     outcome = propose();
     check = NULL;
 }
@@ -169,11 +167,10 @@ static void add_blob(size_t image, struct bytes content, const char *holders)
 
 /* --- files ------------------------------------------------------------------------------------ */
 
-static void test_files__one_bad_blob_anywhere_in_any_image_prevents_the_commit(void **state)
+static void test_files__one_bad_blob_anywhere_in_any_image_prevents_the_commit(void **)
 {
     enum { BLOBS = 4 };
 
-    (void)state;
     open_node();
     for (size_t i = 0; i < BLOBS; i++) {
         add_blob(i / 2, scripted_numbered(i), "1");
@@ -201,9 +198,8 @@ static void test_files__one_bad_blob_anywhere_in_any_image_prevents_the_commit(v
     scripted_close();
 }
 
-static void test_files__other_holders_are_asked_once_for_what_this_node_lacks(void **state)
+static void test_files__other_holders_are_asked_once_for_what_this_node_lacks(void **)
 {
-    (void)state;
     open_node();
     add_blob(0, scripted_numbered(0), "12");
     scripted_write_file(scripted_numbered(0));
@@ -226,14 +222,13 @@ static void test_files__other_holders_are_asked_once_for_what_this_node_lacks(vo
 }
 
 /* To bound its work, the check compares only the first 128 MiB with their sums. */
-static void test_files__after_the_first_128_mib_need_only_their_size_and_a_last_byte(void **state)
+static void test_files__after_the_first_128_mib_need_only_their_size_and_a_last_byte(void **)
 {
     const struct bytes damaged = scripted_numbered(0), cut = scripted_numbered(1);
     const size_t n_large = 128 * 1024 * 1024 / CHUNK_SIZE;
     const struct digest cut_digest = scripted_digest(cut);
     char path[256];
 
-    (void)state;
     open_node();
     for (size_t i = 0; i < n_large; i++) { /* Only member 2 really has these. */
         const struct digest digest = scripted_digest(scripted_numbered(2 + i));
@@ -260,12 +255,11 @@ static void test_files__after_the_first_128_mib_need_only_their_size_and_a_last_
     scripted_close();
 }
 
-static void test_note__names_the_silent_members_in_order_and_is_not_repeated(void **state)
+static void test_note__names_the_silent_members_in_order_and_is_not_repeated(void **)
 {
     struct verdict note;
     const char *second, *third, *fourth;
 
-    (void)state;
     open_node();
     add_blob(0, scripted_numbered(0), "4");
     add_blob(0, scripted_numbered(1), "3");
@@ -292,9 +286,8 @@ static void test_note__names_the_silent_members_in_order_and_is_not_repeated(voi
     scripted_close();
 }
 
-static void test_cancel__ends_every_question_without_a_commit(void **state)
+static void test_cancel__ends_every_question_without_a_commit(void **)
 {
-    (void)state;
     open_node();
     for (size_t i = 0; i < 10; i++) {
         add_blob(0, scripted_numbered(i), "2");
@@ -308,7 +301,7 @@ static void test_cancel__ends_every_question_without_a_commit(void **state)
     scripted_close();
 }
 
-static void test_start__checks_every_promotion_that_a_commit_could_complete(void **state)
+static void test_start__checks_every_promotion_that_a_commit_could_complete(void **)
 {
     static const struct {
         const char *name;
@@ -324,7 +317,6 @@ static void test_start__checks_every_promotion_that_a_commit_could_complete(void
         {"a changed plan that a commit cannot name", LEVEL_7, EVALUATION_CHANGED, false, true},
     };
 
-    (void)state;
     open_node();
     for (size_t i = 0; i < COUNT(rows); i++) {
         use_catalog_of_shop(rows[i].level);
@@ -339,11 +331,10 @@ static void test_start__checks_every_promotion_that_a_commit_could_complete(void
 
 /* --- scan findings ---------------------------------------------------------------------------- */
 
-static void test_findings__that_the_receipt_keeps_need_a_readable_copy(void **state)
+static void test_findings__that_the_receipt_keeps_need_a_readable_copy(void **)
 {
     struct digest findings;
 
-    (void)state;
     open_node();
     use_catalog_of_shop(LEVEL_10);
     scanner_cover(fixture, "**");
@@ -388,7 +379,7 @@ static struct digest add_layer_with_object(void)
     return name.digest;
 }
 
-static void test_object__replaces_a_file_only_if_a_sync_finds_it_in_the_target(void **state)
+static void test_object__replaces_a_file_only_if_a_sync_finds_it_in_the_target(void **)
 {
     static const struct {
         const char *name, *target;
@@ -400,7 +391,6 @@ static void test_object__replaces_a_file_only_if_a_sync_finds_it_in_the_target(v
         {"a sync of a layer that is there", SCRIPTED_REPOSITORY, KIND_SYNC, true},
     };
 
-    (void)state;
     open_node();
     add_layer_with_object();
     for (size_t i = 0; i < COUNT(rows); i++) {
@@ -412,12 +402,11 @@ static void test_object__replaces_a_file_only_if_a_sync_finds_it_in_the_target(v
     scripted_close();
 }
 
-static void test_object__that_is_being_fetched_gives_a_note_but_never_a_commit(void **state)
+static void test_object__that_is_being_fetched_gives_a_note_but_never_a_commit(void **)
 {
     static const enum error answers[] = {ERROR_TIMEOUT, OK};
     struct digest layer;
 
-    (void)state;
     open_node();
     layer = add_layer_with_object();
     site_hold(fixture, 2, &layer, false);

@@ -21,14 +21,12 @@ static struct relay *relay;
 static struct bytes content; /* The client sends a beginning of it. */
 static bool is_done;
 
-static void ignore_cb(void *data)
+static void ignore_cb(void *)
 {
-    (void)data;
 }
 
-static void done_cb(void *data)
+static void done_cb(void *)
 {
-    (void)data;
     assert_false(is_done);
     is_done = true;
 }
@@ -169,7 +167,7 @@ static void check_choice(const struct choice *row)
     close_upload();
 }
 
-static void test_targets__are_the_best_members_that_a_quorum_needs(void **state)
+static void test_targets__are_the_best_members_that_a_quorum_needs(void **)
 {
     static const struct choice choices[] = {
         {"the next in the ring", "---", "213", "3"},
@@ -193,15 +191,13 @@ static void test_targets__are_the_best_members_that_a_quorum_needs(void **state)
         {"a required zone comes first anyway", "aabc", "1342", "3", .slow = {{3, 0}, {4, 0}}},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof choices / sizeof choices[0]; i++) {
         check_choice(&choices[i]);
     }
 }
 
-static void test_targets__that_are_alive_are_told_when_the_upload_fails(void **state)
+static void test_targets__that_are_alive_are_told_when_the_upload_fails(void **)
 {
-    (void)state;
     for (size_t dead = 0; dead < 2; dead++) {
         open_upload(2);
         session->targets[dead].is_alive = false;
@@ -212,9 +208,8 @@ static void test_targets__that_are_alive_are_told_when_the_upload_fails(void **s
 
 /* --- which bytes count ------------------------------------------------------------------------ */
 
-static void test_relay__each_request_continues_where_the_last_one_ended(void **state)
+static void test_relay__each_request_continues_where_the_last_one_ended(void **)
 {
-    (void)state;
     open_upload(30);
     for (size_t offset = 0; offset < 30; offset += 15) {
         start_request(true, false);
@@ -233,11 +228,10 @@ static void test_relay__each_request_continues_where_the_last_one_ended(void **s
     close_upload();
 }
 
-static void test_relay__a_piece_does_not_wait_for_this_disk(void **state)
+static void test_relay__a_piece_does_not_wait_for_this_disk(void **)
 {
     struct piece *piece = NULL;
 
-    (void)state;
     open_upload(10);
     start_request(true, true);
     assert_int_equal(piece_fill(&piece, content).size, 0);
@@ -249,7 +243,7 @@ static void test_relay__a_piece_does_not_wait_for_this_disk(void **state)
     close_upload();
 }
 
-static void test_relay__only_status_202_after_the_end_confirms_the_bytes(void **state)
+static void test_relay__only_status_202_after_the_end_confirms_the_bytes(void **)
 {
     static const struct {
         unsigned answer;
@@ -260,7 +254,6 @@ static void test_relay__only_status_202_after_the_end_confirms_the_bytes(void **
         {507, true, true},   {CUT, false, true},  {NO_CONNECTION, true, true},
     };
 
-    (void)state;
     for (size_t i = 0; i < 2 * (sizeof cases / sizeof cases[0]); i++) {
         const uint64_t bad = 2 + i % 2, good = 3 - i % 2;
         const unsigned answer = cases[i / 2].answer;
@@ -288,9 +281,8 @@ static void test_relay__only_status_202_after_the_end_confirms_the_bytes(void **
     }
 }
 
-static void test_relay__a_request_that_is_cut_confirms_nothing(void **state)
+static void test_relay__a_request_that_is_cut_confirms_nothing(void **)
 {
-    (void)state;
     open_upload(10);
     start_request(true, true);
     send_piece(10);
@@ -303,9 +295,8 @@ static void test_relay__a_request_that_is_cut_confirms_nothing(void **state)
     close_upload();
 }
 
-static void test_relay__ends_from_the_loop_if_all_targets_were_dropped(void **state)
+static void test_relay__ends_from_the_loop_if_all_targets_were_dropped(void **)
 {
-    (void)state;
     open_upload(10);
     start_request(true, true);
     send_piece(10);
@@ -320,12 +311,11 @@ static void test_relay__ends_from_the_loop_if_all_targets_were_dropped(void **st
 
 /* --- targets that are behind ------------------------------------------------------------------ */
 
-static void test_relay__a_target_catches_up_from_the_file_in_the_last_request(void **state)
+static void test_relay__a_target_catches_up_from_the_file_in_the_last_request(void **)
 {
     const size_t size = 2 * RELAY_FULL + 7;
     size_t n_descriptors;
 
-    (void)state;
     open_upload(size);
     (void)store(size);
     session->targets[0].size = size;
@@ -345,11 +335,10 @@ static void test_relay__a_target_catches_up_from_the_file_in_the_last_request(vo
     close_upload();
 }
 
-static void test_relay__a_file_that_has_lost_bytes_drops_the_target(void **state)
+static void test_relay__a_file_that_has_lost_bytes_drops_the_target(void **)
 {
     int fd;
 
-    (void)state;
     open_upload(10);
     (void)store(10);
     session->targets[0].is_alive = false;
@@ -364,9 +353,8 @@ static void test_relay__a_file_that_has_lost_bytes_drops_the_target(void **state
     close_upload();
 }
 
-static void test_relay__a_stalled_target_falls_behind_and_is_then_dropped(void **state)
+static void test_relay__a_stalled_target_falls_behind_and_is_then_dropped(void **)
 {
-    (void)state;
     for (uint64_t stalled = 2; stalled <= 3; stalled++) {
         const uint64_t other = 5 - stalled;
 
@@ -397,9 +385,8 @@ static void test_relay__a_stalled_target_falls_behind_and_is_then_dropped(void *
     }
 }
 
-static void test_relay__a_target_that_keeps_the_client_waiting_for_a_second_is_slow(void **state)
+static void test_relay__a_target_that_keeps_the_client_waiting_for_a_second_is_slow(void **)
 {
-    (void)state;
     open_upload(10);
     start_request(true, true);
     send_piece(10);
@@ -412,9 +399,8 @@ static void test_relay__a_target_that_keeps_the_client_waiting_for_a_second_is_s
     close_upload();
 }
 
-static void test_relay__a_large_upload_replaces_a_dropped_target(void **state)
+static void test_relay__a_large_upload_replaces_a_dropped_target(void **)
 {
-    (void)state;
     open_upload(REPLACED_FROM + 1);
     (void)store(REPLACED_FROM - 1);
     session->targets[0].size = session->targets[1].size = REPLACED_FROM - 1;

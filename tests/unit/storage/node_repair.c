@@ -163,9 +163,8 @@ static struct repair_status status_now(void)
 
 /* --- what is fetched, and from whom ----------------------------------------------------------- */
 
-static void test_repair__reports_only_the_copies_that_it_has_made(void **state)
+static void test_repair__reports_only_the_copies_that_it_has_made(void **)
 {
-    (void)state;
     for (size_t bad = 0; bad < 2; bad++) {
         open_repair("---", (struct repair_options){});
         add_range(0, 2, "2");
@@ -186,7 +185,7 @@ static void test_repair__reports_only_the_copies_that_it_has_made(void **state)
     }
 }
 
-static void test_repair__asks_the_holders_in_order_and_those_that_are_down_last(void **state)
+static void test_repair__asks_the_holders_in_order_and_those_that_are_down_last(void **)
 {
     static const struct {
         const char *name, *order, *holders, *down, *asked;
@@ -200,7 +199,6 @@ static void test_repair__asks_the_holders_in_order_and_those_that_are_down_last(
         {"it is lost", "1234", "", NULL, ""},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         struct member_list asked = {""};
 
@@ -219,13 +217,12 @@ static void test_repair__asks_the_holders_in_order_and_those_that_are_down_last(
     }
 }
 
-static void test_repair__runs_a_limited_number_of_fetches(void **state)
+static void test_repair__runs_a_limited_number_of_fetches(void **)
 {
     static const struct {
         unsigned option, expected;
     } rows[] = {{0, 4}, {2, 2}, {FETCHES_MAX + 1, FETCHES_MAX}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         open_repair("---", (struct repair_options){.concurrency = rows[i].option});
         add_range(0, FETCHES_MAX + 2, "2");
@@ -235,9 +232,8 @@ static void test_repair__runs_a_limited_number_of_fetches(void **state)
     }
 }
 
-static void test_repair__fetches_once_what_is_requested_again(void **state)
+static void test_repair__fetches_once_what_is_requested_again(void **)
 {
-    (void)state;
     open_repair("---", (struct repair_options){});
     add_range(0, 6, "2");
     scripted_pass(TICK_MS);
@@ -250,9 +246,8 @@ static void test_repair__fetches_once_what_is_requested_again(void **state)
     close_repair();
 }
 
-static void test_repair__a_walk_that_fills_the_queue_goes_on_where_it_stopped(void **state)
+static void test_repair__a_walk_that_fills_the_queue_goes_on_where_it_stopped(void **)
 {
-    (void)state;
     open_repair("---", (struct repair_options){});
     add_range(0, QUEUE_MAX + 1, "2");
     scripted_pass(TICK_MS);
@@ -294,9 +289,8 @@ static void quarantine_a_file(void)
     assert_false(scripted_has_good_file(text_of("damaged")));
 }
 
-static void test_repair__takes_a_missing_file_out_of_the_log(void **state)
+static void test_repair__takes_a_missing_file_out_of_the_log(void **)
 {
-    (void)state;
     for (const struct loss *row = losses; row < losses + sizeof losses / sizeof losses[0]; row++) {
         open_repair("----", (struct repair_options){});
         scripted_record(scripted_numbered(0), scripted_slot(row->order), row->holders);
@@ -318,9 +312,8 @@ static void test_repair__takes_a_missing_file_out_of_the_log(void **state)
     }
 }
 
-static void test_repair__does_not_report_the_loss_of_a_file_that_is_back(void **state)
+static void test_repair__does_not_report_the_loss_of_a_file_that_is_back(void **)
 {
-    (void)state;
     for (unsigned back = 0; back < 4; back++) { /* One bit for each of two blobs. */
         open_repair("---", (struct repair_options){});
         add_range(0, 3, "12");
@@ -343,9 +336,8 @@ static void test_repair__does_not_report_the_loss_of_a_file_that_is_back(void **
     }
 }
 
-static void test_repair__repeats_what_the_log_has_not_heard(void **state)
+static void test_repair__repeats_what_the_log_has_not_heard(void **)
 {
-    (void)state;
     open_repair("---", (struct repair_options){});
     add(0, "1");
     add(1, "2");
@@ -360,9 +352,8 @@ static void test_repair__repeats_what_the_log_has_not_heard(void **state)
     close_repair();
 }
 
-static void test_repair__proposes_nothing_while_the_node_stops(void **state)
+static void test_repair__proposes_nothing_while_the_node_stops(void **)
 {
-    (void)state;
     for (int is_stopping = 0; is_stopping <= 1; is_stopping++) {
         open_repair("---", (struct repair_options){});
         add(0, "1");
@@ -377,11 +368,10 @@ static void test_repair__proposes_nothing_while_the_node_stops(void **state)
     }
 }
 
-static void test_repair__a_close_begins_no_further_report(void **state)
+static void test_repair__a_close_begins_no_further_report(void **)
 {
     bool is_closed = false;
 
-    (void)state;
     open_repair("---", (struct repair_options){});
     add(0, "1");
     repair_note_holder(repair, 2, digest_at(0), scripted.fixture.time_ms);
@@ -393,9 +383,8 @@ static void test_repair__a_close_begins_no_further_report(void **state)
     scripted_close();
 }
 
-static void test_repair__is_behind_at_half_of_either_queue(void **state)
+static void test_repair__is_behind_at_half_of_either_queue(void **)
 {
-    (void)state;
     open_repair("---", (struct repair_options){});
     for (size_t i = 0; i < QUEUE_MAX / 2; i++) {
         assert_false(repair_is_behind(repair));
@@ -413,9 +402,8 @@ static void test_repair__is_behind_at_half_of_either_queue(void **state)
 
 /* --- content that was just pushed ------------------------------------------------------------- */
 
-static void test_pushed__waits_a_moment_and_again_for_a_busy_holder(void **state)
+static void test_pushed__waits_a_moment_and_again_for_a_busy_holder(void **)
 {
-    (void)state;
     open_repair("---", (struct repair_options){.interval_ms = 60 * WALK_MS});
     scripted_pass(TICK_MS);
     add_large(0, 8 * MEBIBYTE, IDS(2, 3));
@@ -443,9 +431,8 @@ static void stream_an_upload(void)
     assert_false(session_checkin(session, &scripted.worker.loop));
 }
 
-static void test_pushed__waits_for_uploads_here_unless_it_has_only_one_copy(void **state)
+static void test_pushed__waits_for_uploads_here_unless_it_has_only_one_copy(void **)
 {
-    (void)state;
     open_repair("---", (struct repair_options){});
     add_large(0, 8 * MEBIBYTE, IDS(2, 3));
     add_large(1, 8 * MEBIBYTE, IDS(2, 3));
@@ -460,9 +447,8 @@ static void test_pushed__waits_for_uploads_here_unless_it_has_only_one_copy(void
 }
 
 /* A walk needs an empty queue. */
-static void test_pushed__gives_way_to_a_late_walk_but_a_reader_does_not(void **state)
+static void test_pushed__gives_way_to_a_late_walk_but_a_reader_does_not(void **)
 {
-    (void)state;
     open_repair("---", (struct repair_options){});
     add(0, "2");
     scripted_pass(TICK_MS + WALK_MS + RETRY_MS);
@@ -475,13 +461,12 @@ static void test_pushed__gives_way_to_a_late_walk_but_a_reader_does_not(void **s
     close_repair();
 }
 
-static void test_pushed__does_not_wait_for_a_walk_that_waits_for_moves(void **state)
+static void test_pushed__does_not_wait_for_a_walk_that_waits_for_moves(void **)
 {
     /* The second move is running, or waits in the queue for the rate limit. */
     static const struct repair_options rows[] = {{.concurrency = 2},
                                                  {.concurrency = 1, .move_bytes_per_second = 1}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         char first[DIGEST_TEXT_MAX];
 
@@ -502,9 +487,8 @@ static void test_pushed__does_not_wait_for_a_walk_that_waits_for_moves(void **st
 
 /* --- moves and rates -------------------------------------------------------------------------- */
 
-static void test_moves__wait_for_repairs_and_come_a_few_at_a_time(void **state)
+static void test_moves__wait_for_repairs_and_come_a_few_at_a_time(void **)
 {
-    (void)state;
     open_repair("----", (struct repair_options){});
     add(0, "2");
     for (size_t i = 1; i <= 3; i++) {
@@ -519,7 +503,7 @@ static void test_moves__wait_for_repairs_and_come_a_few_at_a_time(void **state)
     close_repair();
 }
 
-static void test_rates__a_move_has_the_lower_of_both(void **state)
+static void test_rates__a_move_has_the_lower_of_both(void **)
 {
     enum { SLOW = 1, FAST = 1000 * SIZE };
     static const struct {
@@ -537,7 +521,6 @@ static void test_rates__a_move_has_the_lower_of_both(void **state)
         {"a repair at its limit", "2", SLOW, FAST, true},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         open_repair("----", (struct repair_options){.bytes_per_second = rows[i].repairs,
                                                     .move_bytes_per_second = rows[i].moves});
@@ -551,9 +534,8 @@ static void test_rates__a_move_has_the_lower_of_both(void **state)
     }
 }
 
-static void test_rates__all_paused_fetches_go_on(void **state)
+static void test_rates__all_paused_fetches_go_on(void **)
 {
-    (void)state;
     open_repair("---", (struct repair_options){.bytes_per_second = SIZE / 2});
     for (size_t i = 0; i < 3; i++) {
         add(i, "2");
@@ -572,9 +554,8 @@ static void test_rates__all_paused_fetches_go_on(void **state)
 
 /* --- the status ------------------------------------------------------------------------------- */
 
-static void test_status__counts_what_is_still_missing(void **state)
+static void test_status__counts_what_is_still_missing(void **)
 {
-    (void)state;
     open_repair("---", (struct repair_options){});
     add_range(0, 3, "2");
     add(3, "");
@@ -589,11 +570,10 @@ static void test_status__counts_what_is_still_missing(void **state)
     close_repair();
 }
 
-static void test_status__shows_a_write_failure_until_the_copy_is_not_due(void **state)
+static void test_status__shows_a_write_failure_until_the_copy_is_not_due(void **)
 {
     char uploads[128];
 
-    (void)state;
     open_repair("---", (struct repair_options){});
     snprintf(uploads, sizeof uploads, "%s/uploads", scripted.directory.path);
     assert_int_equal(rmdir(uploads), 0);
@@ -613,11 +593,10 @@ static void test_status__shows_a_write_failure_until_the_copy_is_not_due(void **
 
 #define FREE_MIN 1000u
 
-static void test_space__a_fetch_leaves_the_mark_free_beside_the_running_ones(void **state)
+static void test_space__a_fetch_leaves_the_mark_free_beside_the_running_ones(void **)
 {
     static const size_t sizes[] = {100, 200, 400};
 
-    (void)state;
     for (uint64_t lacking = 0; lacking <= 1; lacking++) {
         open_repair("---", (struct repair_options){.free_min = FREE_MIN});
         for (size_t i = 0; i < 3; i++) {
@@ -651,9 +630,8 @@ static size_t count_parts(void)
     return test_directory_count(scripted.directory.path, "uploads");
 }
 
-static void test_parts__go_when_their_blob_is_no_longer_due(void **state)
+static void test_parts__go_when_their_blob_is_no_longer_due(void **)
 {
-    (void)state;
     for (size_t gone = 0; gone < 2; gone++) {
         open_with_parts();
         site_hold(&scripted.fixture, 2, digest_at(gone), false);
@@ -666,7 +644,7 @@ static void test_parts__go_when_their_blob_is_no_longer_due(void **state)
     }
 }
 
-static void test_parts__give_way_to_pushes_and_to_a_fetch_that_then_fits(void **state)
+static void test_parts__give_way_to_pushes_and_to_a_fetch_that_then_fits(void **)
 {
     static const struct {
         const char *name;
@@ -683,7 +661,6 @@ static void test_parts__give_way_to_pushes_and_to_a_fetch_that_then_fits(void **
         {"both parts are not enough", FREE_MIN + SIZE - 13, true, 2},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         open_with_parts();
         free_bytes = rows[i].free_bytes;
@@ -701,9 +678,8 @@ static void test_parts__give_way_to_pushes_and_to_a_fetch_that_then_fits(void **
 
 /* --- in a standby site, where the node is member 4 -------------------------------------------- */
 
-static void test_standby__new_content_waits_neither_for_fetches_nor_for_failures(void **state)
+static void test_standby__new_content_waits_neither_for_fetches_nor_for_failures(void **)
 {
-    (void)state;
     open_standby("---S");
     add_range(0, 3, "2");
     scripted_pass(TICK_MS);
@@ -721,12 +697,11 @@ static void test_standby__new_content_waits_neither_for_fetches_nor_for_failures
     close_repair();
 }
 
-static void test_standby__a_move_waits_for_a_running_repair(void **state)
+static void test_standby__a_move_waits_for_a_running_repair(void **)
 {
     struct placement placement;
     unsigned slot = 0;
 
-    (void)state;
     open_standby("---SS");
     placement_here(&scripted.worker, &placement);
     while (!placement_wants(&placement, slot, COPIES_DEFAULT, 4)) {
@@ -743,9 +718,8 @@ static void test_standby__a_move_waits_for_a_running_repair(void **state)
     close_repair();
 }
 
-static void test_standby__interrupted_fetches_come_before_the_backlog(void **state)
+static void test_standby__interrupted_fetches_come_before_the_backlog(void **)
 {
-    (void)state;
     open_standby("---S");
     for (size_t i = 0; i < 2; i++) { /* A walk reaches this slot last. */
         scripted_record(scripted_numbered(i), PLACEMENT_SLOTS - 1, "2");

@@ -16,9 +16,8 @@ static struct repair_backlog backlog;
 static struct repair_status status;
 static struct reason why;
 
-void repair_status(struct repair *repair, struct repair_status *out)
+void repair_status(struct repair *, struct repair_status *out)
 {
-    (void)repair;
     *out = status;
 }
 
@@ -34,7 +33,7 @@ static enum repair_backlog_state look(void)
     return repair_backlog_look(&backlog, &scripted_log.status, &why);
 }
 
-static void test_backlog__has_the_state_of_what_is_missing(void **state)
+static void test_backlog__has_the_state_of_what_is_missing(void **)
 {
     static const struct {
         const char *name, *holders;
@@ -54,7 +53,6 @@ static void test_backlog__has_the_state_of_what_is_missing(void **state)
         {"a listed file is missing", "12", REPAIR_BACKLOG_COMING, .repair.files.n_missing = 1},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         uint64_t away[MEMBERS_MAX];
 
@@ -71,11 +69,10 @@ static void test_backlog__has_the_state_of_what_is_missing(void **state)
     }
 }
 
-static void test_backlog__is_what_any_member_had_committed_at_the_first_look(void **state)
+static void test_backlog__is_what_any_member_had_committed_at_the_first_look(void **)
 {
     const struct digest digest = scripted_digest(scripted_numbered(0));
 
-    (void)state;
     for (size_t ahead = 0; ahead < 3; ahead++) {
         open_backlog();
         scripted_log.status.members[ahead].progress.commit_index = 100;
@@ -92,7 +89,7 @@ static void test_backlog__is_what_any_member_had_committed_at_the_first_look(voi
     }
 }
 
-static void test_backlog__is_stuck_after_minutes_of_nothing_but_failures(void **state)
+static void test_backlog__is_stuck_after_minutes_of_nothing_but_failures(void **)
 {
     static const struct {
         const char *name;
@@ -110,7 +107,6 @@ static void test_backlog__is_stuck_after_minutes_of_nothing_but_failures(void **
     };
     const struct digest digest = scripted_digest(scripted_numbered(0));
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         open_backlog();
         for (size_t k = 0; k < rows[i].n_blobs; k++) {

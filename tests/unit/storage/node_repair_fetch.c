@@ -23,17 +23,15 @@ static struct {
     enum error error;
 } result;
 
-static void fetched_cb(struct repair_fetch *ended, enum error error, uint64_t bytes)
+static void fetched_cb(struct repair_fetch *, enum error error, uint64_t bytes)
 {
-    (void)ended;
     (void)bytes;
     result.n++;
     result.error = error;
 }
 
-static void download_start(struct worker *worker, struct cold_fetch *request)
+static void download_start(struct worker *, struct cold_fetch *request)
 {
-    (void)worker;
     download = request;
 }
 
@@ -222,9 +220,8 @@ static void check_fetch(const struct fetch_case *row)
     close_node();
 }
 
-static void test_fetch__succeeds_only_with_a_good_file(void **state)
+static void test_fetch__succeeds_only_with_a_good_file(void **)
 {
-    (void)state;
     for (size_t i = 0; i < sizeof fetch_cases / sizeof fetch_cases[0]; i++) {
         check_fetch(&fetch_cases[i]);
     }
@@ -240,11 +237,10 @@ static void send_pieces(struct bytes content, unsigned status, size_t first, siz
         bytes_slice(content, first * (size_t)PIECE_SIZE, (end - first) * (size_t)PIECE_SIZE));
 }
 
-static void test_fetch__goes_on_while_interrupted_transfers_make_progress(void **state)
+static void test_fetch__goes_on_while_interrupted_transfers_make_progress(void **)
 {
     struct bytes content;
 
-    (void)state;
     open_node();
     content = scripted_content(3 * (size_t)PIECE_SIZE, NULL);
     start(content, "2");
@@ -258,11 +254,10 @@ static void test_fetch__goes_on_while_interrupted_transfers_make_progress(void *
     close_node();
 }
 
-static void test_fetch__pauses_for_the_disk_and_for_the_rate(void **state)
+static void test_fetch__pauses_for_the_disk_and_for_the_rate(void **)
 {
     struct bytes content;
 
-    (void)state;
     open_node();
     content = scripted_content(5 * (size_t)PIECE_SIZE, NULL);
     start(content, "2");
@@ -290,11 +285,10 @@ static void test_fetch__pauses_for_the_disk_and_for_the_rate(void **state)
 
 /* --- early ends ------------------------------------------------------------------------------- */
 
-static void test_fetch__ends_at_once_if_the_disk_fails(void **state)
+static void test_fetch__ends_at_once_if_the_disk_fails(void **)
 {
     char uploads[128];
 
-    (void)state;
     open_node();
     snprintf(uploads, sizeof uploads, "%s/uploads", scripted.directory.path);
     assert_int_equal(rmdir(uploads), 0);
@@ -307,9 +301,8 @@ static void test_fetch__ends_at_once_if_the_disk_fails(void **state)
     close_node();
 }
 
-static void test_fetch__asks_nobody_else_and_keeps_no_part_after_a_cancel(void **state)
+static void test_fetch__asks_nobody_else_and_keeps_no_part_after_a_cancel(void **)
 {
-    (void)state;
     for (size_t n_asked = 0; n_asked <= 1; n_asked++) {
         open_node();
         fetch.has_object = true;

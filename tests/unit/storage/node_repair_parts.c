@@ -33,13 +33,12 @@ static uint64_t kept_of(const struct repair_parts *parts, size_t size)
     return repair_parts_bytes(parts, &digest);
 }
 
-static void test_parts__the_smallest_ones_go_first(void **state)
+static void test_parts__the_smallest_ones_go_first(void **)
 {
     const size_t least = OFFERED - REPAIR_PARTS_MAX + 1;
     struct digest spared = digest_for(least);
     struct repair_parts parts = {.loop = NULL};
 
-    (void)state;
     for (size_t i = 0; i < OFFERED; i++) {
         keep(&parts, i * 37 % OFFERED + 1); /* Each size comes once, out of order. */
     }
@@ -56,12 +55,11 @@ static void test_parts__the_smallest_ones_go_first(void **state)
     assert_null(repair_parts_take(&parts, &spared));
 }
 
-static void test_parts__each_blob_gets_its_own_back(void **state)
+static void test_parts__each_blob_gets_its_own_back(void **)
 {
     static const size_t order[] = {2, 3, 1};
     struct repair_parts parts = {.loop = NULL};
 
-    (void)state;
     for (size_t size = 1; size <= 3; size++) {
         keep(&parts, size);
     }

@@ -74,9 +74,8 @@ static void start(const char *role, const struct small_reply *replies)
         .again_ms = 1});
 }
 
-static int stop(void **state)
+static int stop(void **)
 {
-    (void)state;
     s3_close(world.s3, NULL, NULL);
     do {
         uv_run(&world.loop, UV_RUN_NOWAIT);
@@ -87,9 +86,8 @@ static int stop(void **state)
     return unlink(world.file) | uv_loop_close(&world.loop);
 }
 
-static void piece_cb(struct s3_request *request, struct bytes piece)
+static void piece_cb(struct s3_request *, struct bytes piece)
 {
-    (void)request;
     buffer_append(&world.content, piece);
 }
 
@@ -129,7 +127,7 @@ static unsigned asked(const char *start)
     return n;
 }
 
-static void test_get__goes_on_where_it_was_cut_but_only_in_the_same_object(void **state)
+static void test_get__goes_on_where_it_was_cut_but_only_in_the_same_object(void **)
 {
     static const struct small_reply replies[] = {
         {"GET /b/same", "range: bytes=4-9", "206 Part\r\nETag: a\r\nContent-Range: bytes 4-9/10",
@@ -139,7 +137,6 @@ static void test_get__goes_on_where_it_was_cut_but_only_in_the_same_object(void 
         {"GET /b/", NULL, "200 OK\r\nETag: a", "0123456789", 4},
         {}};
 
-    (void)state;
     start("", replies);
     assert_int_equal(get("same", 0, 0), S3_OK);
     assert_string_equal(buffer_string(&world.content), "0123456789");
@@ -147,11 +144,10 @@ static void test_get__goes_on_where_it_was_cut_but_only_in_the_same_object(void 
     assert_string_equal(buffer_string(&world.content), "0123");
 }
 
-static void test_get__passes_on_no_byte_outside_of_its_range(void **state)
+static void test_get__passes_on_no_byte_outside_of_its_range(void **)
 {
     static const struct small_reply replies[] = {{"GET /b/k", NULL, "200 OK", "0123456789", 0}, {}};
 
-    (void)state;
     start("", replies);
     assert_int_equal(get("k", 0, 3), S3_OK);
     assert_string_equal(buffer_string(&world.content), "012");
@@ -160,7 +156,7 @@ static void test_get__passes_on_no_byte_outside_of_its_range(void **state)
     assert_int_equal(world.content.size, 0);
 }
 
-static void test_send__repeats_only_what_may_pass(void **state)
+static void test_send__repeats_only_what_may_pass(void **)
 {
     static const struct small_reply replies[] = {
         {"GET /b/busy", NULL, "503 Busy", "<Error><Code>SlowDown</Code></Error>", 0},
@@ -168,7 +164,6 @@ static void test_send__repeats_only_what_may_pass(void **state)
         {"GET /b/silent", NULL, NULL, NULL, 0},
         {}};
 
-    (void)state;
     start("", replies);
     assert_int_equal(get("busy", 0, 0), S3_UNAVAILABLE);
     assert_string_equal(world.why.text, "it responded with status 503 SlowDown");
@@ -192,11 +187,10 @@ static void run(const struct s3_ask *ask, const struct s3_events *events)
     }
 }
 
-static void test_send__an_urgent_request_ignores_a_long_retry_after(void **state)
+static void test_send__an_urgent_request_ignores_a_long_retry_after(void **)
 {
     uint64_t begun_ms = clock_monotonic_ms();
 
-    (void)state;
     start("",
           (const struct small_reply[]){{"GET", NULL, "503 No\r\nRetry-After: 60", NULL, 0}, {}});
     run(&(struct s3_ask){.operation = S3_GET, .key = "k", .tries = 2, .is_urgent = true},
@@ -220,7 +214,7 @@ static void archived_cb(struct s3_request *request, enum error error, const stru
     "<ListBucketResult>" ENTRY("DEEP_ARCHIVE", "") ENTRY("GLACIER", restore)                       \
         ENTRY("GLACIER_IR", "") "</ListBucketResult>"
 
-static void test_list__tells_archived_objects_from_restored_ones(void **state)
+static void test_list__tells_archived_objects_from_restored_ones(void **)
 {
     static const struct small_reply replies[] = {
         {"GET", "x-amz-optional-object-attributes: RestoreStatus", "200 OK",
@@ -228,7 +222,6 @@ static void test_list__tells_archived_objects_from_restored_ones(void **state)
         {"GET", NULL, "200 OK", LIST(""), 0},
         {}};
 
-    (void)state;
     start("", replies);
     run(&(struct s3_ask){.operation = S3_LIST, .key = ""},
         &(struct s3_events){.done = archived_cb});
@@ -236,21 +229,19 @@ static void test_list__tells_archived_objects_from_restored_ones(void **state)
     assert_int_equal(asked("GET"), 2);
 }
 
-static void test_get__gives_up_after_two_silences(void **state)
+static void test_get__gives_up_after_two_silences(void **)
 {
-    (void)state;
     start("", (const struct small_reply[]){{"GET /b/", NULL, NULL, NULL, 0}, {}});
     assert_int_equal(get("k", 0, 0), S3_UNAVAILABLE);
     assert_true(world.request.is_silent);
     assert_int_equal(world.counts.requests[S3_GET][S3_UNAVAILABLE], 2);
 }
 
-static void test_credentials__of_a_file_count_from_the_next_request_on(void **state)
+static void test_credentials__of_a_file_count_from_the_next_request_on(void **)
 {
     static const struct small_reply replies[] = {
         {"GET /b/k", "=second/", "200 OK", "x", 0}, {"GET", NULL, "403 No", NULL, 0}, {}};
 
-    (void)state;
     start("", replies);
     write_file("no-colon-but-secret", 0600);
     assert_int_equal(get("k", 0, 0), S3_REFUSED);
@@ -274,9 +265,8 @@ static bool link_has(const char *text)
 }
 
 /* A change that showed before the loop has run would have been read on the loop. */
-static void test_credentials__of_a_file_are_read_in_the_background(void **state)
+static void test_credentials__of_a_file_are_read_in_the_background(void **)
 {
-    (void)state;
     start("", (const struct small_reply[]){{"GET /b/k", NULL, "200 OK", "x", 0}, {}});
     assert_int_equal(get("k", 0, 0), S3_OK);
     write_file("second:secret", 0600);
@@ -288,7 +278,7 @@ static void test_credentials__of_a_file_are_read_in_the_background(void **state)
     assert_true(link_has("=second"));
 }
 
-static void test_credentials__of_a_program_are_kept_until_they_are_refused(void **state)
+static void test_credentials__of_a_program_are_kept_until_they_are_refused(void **)
 {
     static const struct small_reply replies[] = {
         {"GET /b/new", "=second/", "200 OK", "x", 0},
@@ -297,7 +287,6 @@ static void test_credentials__of_a_program_are_kept_until_they_are_refused(void 
          "<Error><Code>ExpiredToken</Code><Message>a-long-token</Message></Error>", 0},
         {}};
 
-    (void)state;
     start("", replies);
     write_file("#!/bin/sh\necho '" KEYS_JSON("first") "'", 0700);
     assert_int_equal(get("old", 0, 0), S3_OK);
@@ -309,9 +298,8 @@ static void test_credentials__of_a_program_are_kept_until_they_are_refused(void 
                         "it responded with status 400 ExpiredToken, with the message: ...");
 }
 
-static void test_credentials__that_have_expired_are_not_sent(void **state)
+static void test_credentials__that_have_expired_are_not_sent(void **)
 {
-    (void)state;
     start("", (const struct small_reply[]){{}});
     write_file("#!/bin/sh\necho "
                "'{\"AccessKeyId\":\"a\",\"SecretAccessKey\":\"s\",\"Expiration\":\"2001-01-01T00:"
@@ -322,7 +310,7 @@ static void test_credentials__that_have_expired_are_not_sent(void **state)
     assert_int_equal(asked("GET"), 0);
 }
 
-static void test_role__of_an_instance_takes_a_session(void **state)
+static void test_role__of_an_instance_takes_a_session(void **)
 {
     static const struct small_reply replies[] = {
         {"PUT /latest/api/token ", "token-ttl-seconds: ", "200 OK", "session", 0},
@@ -331,14 +319,13 @@ static void test_role__of_an_instance_takes_a_session(void **state)
         {"GET /b/k", "x-amz-security-token: a-long-token\r", "200 OK", "x", 0},
         {}};
 
-    (void)state;
     start("instance", replies);
     assert_int_equal(get("k", 0, 0), S3_OK);
     assert_int_equal(get("k", 0, 0), S3_OK);
     assert_int_equal(asked("/latest/"), 3);
 }
 
-static void test_role__of_an_instance_is_used_after_its_end(void **state)
+static void test_role__of_an_instance_is_used_after_its_end(void **)
 {
     static const struct small_reply replies[] = {
         {"PUT /latest/api/token ", NULL, "200 OK", "session", 0},
@@ -350,7 +337,6 @@ static void test_role__of_an_instance_is_used_after_its_end(void **state)
         {"GET /b/k", "=a/", "200 OK", "x", 0},
         {}};
 
-    (void)state;
     start("instance", replies);
     assert_int_equal(get("k", 0, 0), S3_OK);
     assert_non_null(strstr(s3_renewal_failure(world.s3)->text, "have expired"));
@@ -359,7 +345,7 @@ static void test_role__of_an_instance_is_used_after_its_end(void **state)
                      ERROR_DENIED);
 }
 
-static void test_role__of_a_container_is_renewed(void **state)
+static void test_role__of_a_container_is_renewed(void **)
 {
     static char keys[200];
     static const struct small_reply replies[] = {
@@ -368,7 +354,6 @@ static void test_role__of_a_container_is_renewed(void **state)
         {}};
     char end[CLOCK_TEXT_MAX];
 
-    (void)state;
     start("container", replies);
     assert_int_equal(setenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "/v2/keys", 1), 0);
     assert_int_equal(setenv("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE", world.file, 1), 0);
@@ -443,9 +428,8 @@ static void test_role__asks_again_after_a_passing_failure(void **state)
     }
 }
 
-static void test_role__without_its_variables_asks_nobody(void **state)
+static void test_role__without_its_variables_asks_nobody(void **)
 {
-    (void)state;
     start("web-identity", (const struct small_reply[]){{}});
     assert_int_equal(get("k", 0, 0), S3_REFUSED);
     assert_string_equal(world.why.text,

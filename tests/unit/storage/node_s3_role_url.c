@@ -57,9 +57,8 @@ static const char *variable(const char *name)
     return "";
 }
 
-static void test_role_url__is_the_given_one_or_the_default(void **state)
+static void test_role_url__is_the_given_one_or_the_default(void **)
 {
-    (void)state;
     for (row = rows; row < rows + sizeof rows / sizeof rows[0]; row++) {
         struct buffer url;
 

@@ -24,14 +24,13 @@ static enum s3_result judge(enum s3_operation operation, unsigned status, const 
                           &answer, &why);
 }
 
-static int release(void **state)
+static int release(void **)
 {
-    (void)state;
     s3_answer_release(&answer);
     return 0;
 }
 
-static void test_sign__gives_the_signatures_of_amazons_examples(void **state)
+static void test_sign__gives_the_signatures_of_amazons_examples(void **)
 {
     static const struct sign_keys keys = {"AKIAIOSFODNN7EXAMPLE",
                                           "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY", ""};
@@ -47,7 +46,6 @@ static void test_sign__gives_the_signatures_of_amazons_examples(void **state)
                                    .range = "bytes=0-9"};
     struct buffer url, headers;
 
-    (void)state;
     buffer_init(&url, SIGN_TEXT_MAX);
     buffer_init(&headers, SIGN_TEXT_MAX);
     sign_headers(&request, &url, &headers);
@@ -83,9 +81,8 @@ static enum error read_repeated(const char *start, const char *middle, size_t n,
     return error;
 }
 
-static void test_xml__refuses_entities_and_what_is_huge(void **state)
+static void test_xml__refuses_entities_and_what_is_huge(void **)
 {
-    (void)state;
     assert_int_equal(read_repeated(" \n<?xml version='1.0'?><a>", "&amp;", XML_TEXT_MAX, "</a>"),
                      OK);
     assert_int_equal(read_repeated("<a>", "x", XML_TEXT_MAX + 1, "</a>"), ERROR_INVALID);
@@ -98,7 +95,7 @@ static void test_xml__refuses_entities_and_what_is_huge(void **state)
     assert_int_equal(read_repeated("<!DOCTYPE a SYSTEM 'a.dtd'><a/>", "", 0, ""), ERROR_INVALID);
 }
 
-static void test_answer__only_the_code_no_such_key_means_that(void **state)
+static void test_answer__only_the_code_no_such_key_means_that(void **)
 {
     static const struct {
         enum s3_operation operation;
@@ -137,7 +134,6 @@ static void test_answer__only_the_code_no_such_key_means_that(void **state)
         {S3_LIFECYCLE, 501, REFUSAL("NotImplemented"), S3_REFUSED},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         if (judge(cases[i].operation, cases[i].status, cases[i].body) != cases[i].result) {
             fail_msg("case %zu: %s", i, why.text);
@@ -147,11 +143,10 @@ static void test_answer__only_the_code_no_such_key_means_that(void **state)
     assert_string_equal(why.text, "it responded with status 403 A, with the message: b?c");
 }
 
-static void test_answer__every_key_survives_a_list_and_no_part_of_one_passes(void **state)
+static void test_answer__every_key_survives_a_list_and_no_part_of_one_passes(void **)
 {
     struct buffer text;
 
-    (void)state;
     buffer_init(&text, 1024);
     for (int byte = 1; byte < 256; byte++) {
         char key[] = {'%', (char)byte, '4', '1', '\0'};
@@ -172,9 +167,8 @@ static void test_answer__every_key_survives_a_list_and_no_part_of_one_passes(voi
     buffer_release(&text);
 }
 
-static void test_answer__has_only_the_uploads_of_the_exact_key(void **state)
+static void test_answer__has_only_the_uploads_of_the_exact_key(void **)
 {
-    (void)state;
     assert_int_equal(
         judge(S3_UPLOADS, 200,
               "<ListMultipartUploadsResult><Upload><Key>p/k2</Key><UploadId>a</UploadId></Upload>"
@@ -220,11 +214,10 @@ static bool googles_rule_counts(const char *action, const char *condition)
     return answer.is_set;
 }
 
-static void test_answer__tells_of_rules_that_take_objects_away(void **state)
+static void test_answer__tells_of_rules_that_take_objects_away(void **)
 {
     static const char expire[] = "<Expiration><Days>9</Days></Expiration>";
 
-    (void)state;
     assert_true(rule_counts("Enabled", "", expire));
     assert_true(rule_counts("Enabled", "p/k/blobs",
                             "<Transition><StorageClass>GLACIER</StorageClass></Transition>"));
@@ -253,9 +246,8 @@ static const char *secret_in(const char *file)
                                                                               : "";
 }
 
-static void test_keys__of_a_file_are_chosen_by_the_place(void **state)
+static void test_keys__of_a_file_are_chosen_by_the_place(void **)
 {
-    (void)state;
     assert_string_equal(secret_in("a:new https://new/\r\na:old"), "new");
     assert_string_equal(secret_in("a:old\na:other https://new.example\na:c https://new/c"), "old");
     assert_string_equal(secret_in("a:b https://new/b\na:new https://new"), "b");
@@ -264,9 +256,8 @@ static void test_keys__of_a_file_are_chosen_by_the_place(void **state)
     assert_string_equal(secret_in("a:old\na:new new"), "");
 }
 
-static void test_keys__may_have_stray_spaces_but_no_quotes(void **state)
+static void test_keys__may_have_stray_spaces_but_no_quotes(void **)
 {
-    (void)state;
     assert_string_equal(secret_in(" \n\n a: b \t\r\n  \n"), "b");
     assert_string_equal(secret_in("a:old \na:new \t https://new "), "new");
     assert_string_equal(secret_in(" \n"), "");
@@ -276,11 +267,10 @@ static void test_keys__may_have_stray_spaces_but_no_quotes(void **state)
     assert_non_null(strstr(why.text, "JSON"));
 }
 
-static void test_keys__are_whole_and_fit_into_headers(void **state)
+static void test_keys__are_whole_and_fit_into_headers(void **)
 {
     struct s3_keys keys;
 
-    (void)state;
     assert_string_equal(secret_in("a:b:c"), "b:c");
     assert_string_equal(secret_in("a:"), "");
     assert_int_equal(strncmp(why.text, "it must hold", 12), 0);

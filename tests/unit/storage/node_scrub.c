@@ -102,7 +102,7 @@ static void push_but_lose(struct bytes content, struct digest *digest)
 }
 
 /* As on a node whose catalog is rebuilt: the entry that took the copy away comes later. */
-static void test_missing__a_copy_that_was_taken_away_is_none(void **state)
+static void test_missing__a_copy_that_was_taken_away_is_none(void **)
 {
     struct bytes content = BYTES_LITERAL("held by others");
     struct scrubber scrubber;
@@ -110,7 +110,6 @@ static void test_missing__a_copy_that_was_taken_away_is_none(void **state)
     struct command_id id;
     struct digest digest;
 
-    (void)state;
     push_but_lose(content, &digest);
     command_id_make(&id);
     buffer_init(&cluster.late, COMMAND_SIZE_MAX);
@@ -122,14 +121,13 @@ static void test_missing__a_copy_that_was_taken_away_is_none(void **state)
     assert_int_equal(pass.missing, 0);
 }
 
-static void test_missing__a_lost_copy_is_told_with_a_quorum(void **state)
+static void test_missing__a_lost_copy_is_told_with_a_quorum(void **)
 {
     struct bytes content = BYTES_LITERAL("lost by the disk");
     struct scrubber scrubber;
     struct scrub_pass before, after;
     struct digest digest;
 
-    (void)state;
     push_but_lose(content, &digest);
     set_quorum(false);
     scrub_begin(&scrubber);

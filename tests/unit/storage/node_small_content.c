@@ -84,9 +84,8 @@ static void open_cluster(const struct small_case *row)
     scripted_log.status.unsaved_bytes = row->unsaved_bytes;
 }
 
-static void test_small_content__goes_in_the_log_only_if_that_is_as_safe(void **state)
+static void test_small_content__goes_in_the_log_only_if_that_is_as_safe(void **)
 {
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         open_cluster(&cases[i]);
         if (cases[i].is_filed) {
@@ -102,11 +101,10 @@ static void test_small_content__goes_in_the_log_only_if_that_is_as_safe(void **s
     }
 }
 
-static void test_small_content__has_limits_for_each_blob_and_for_all(void **state)
+static void test_small_content__has_limits_for_each_blob_and_for_all(void **)
 {
     const size_t n_fitting = 16 * 1024 * 1024 / (UNFILED_SIZE_MAX + 1024); /* With its record. */
 
-    (void)state;
     scripted_log_open("---");
     assert_true(goes_in_log(1) && goes_in_log((size_t)UNFILED_SIZE_MAX));
     assert_false(goes_in_log(0) || goes_in_log(UNFILED_SIZE_MAX + 1));

@@ -154,9 +154,8 @@ static bool run_collector(struct scene *scene)
     return !exists(scene, &scene->image);
 }
 
-static void condemn_nothing(struct scene *scene)
+static void condemn_nothing(struct scene *)
 {
-    (void)scene;
 }
 
 static void condemn_by_cache(struct scene *scene)
@@ -222,11 +221,10 @@ static const struct way {
 /* Stands for the commands that store a lease, also for reserved holders and without cancelling the
  * expiry of a tag: [repository, digest, holder]. */
 static void apply_lease(const struct command_context *context, struct unpacker *body,
-                        struct outcome *outcome)
+                        struct outcome *)
 {
     struct lease lease = {.time_ms = context->stamp_ms};
 
-    (void)outcome;
     unpack_array_of(body, 3);
     lease.repository = unpack_string(body, NAME_MAX_SIZE);
     unpack_digest(body, &lease.digest);
@@ -235,22 +233,17 @@ static void apply_lease(const struct command_context *context, struct unpacker *
 }
 
 /* Leaves the mark of a restore, and keeps the members. */
-static void apply_restore(const struct command_context *context, struct unpacker *body,
-                          struct outcome *outcome)
+static void apply_restore(const struct command_context *context, struct unpacker *,
+                          struct outcome *)
 {
-    (void)body;
-    (void)outcome;
     number_put(context->txn, TABLE_META, BYTES_LITERAL("adopted"), context->stamp_ms);
 }
 
 /* Removes the pipeline's document, and keeps its rules for writing. */
-static void apply_damage(const struct command_context *context, struct unpacker *body,
-                         struct outcome *outcome)
+static void apply_damage(const struct command_context *context, struct unpacker *, struct outcome *)
 {
     const struct table_key key = key_of_names(text_of("p"), text_of("shop"));
 
-    (void)body;
-    (void)outcome;
     assert_int_equal(table_delete(context->txn, TABLE_PIPELINES, table_key_view(&key)), OK);
 }
 
@@ -507,11 +500,10 @@ static bool try_case(const struct way *way, const struct protector *protector, u
     return true;
 }
 
-static void test_deletion__the_table_is_complete(void **state)
+static void test_deletion__the_table_is_complete(void **)
 {
     bool has_deleter[DELETERS] = {false}, has_reason[KEEP_REASONS] = {false};
 
-    (void)state;
     for (const struct way *way = ways; way < ways + COUNT(ways); way++) {
         has_deleter[way->deleter] = true;
         for (const struct protector *each = protectors; each < protectors + COUNT(protectors);
@@ -528,11 +520,10 @@ static void test_deletion__the_table_is_complete(void **state)
 }
 
 /* In a cluster of level 8, the leader alone provides the same results. */
-static void test_deletion__every_deleter_against_every_reason(void **state)
+static void test_deletion__every_deleter_against_every_reason(void **)
 {
     unsigned n_wrong = 0;
 
-    (void)state;
     for (const struct way *way = ways; way < ways + COUNT(ways); way++) {
         for (const struct protector *each = protectors; each < protectors + COUNT(protectors);
              each++) {
@@ -548,14 +539,13 @@ static void test_deletion__every_deleter_against_every_reason(void **state)
 /* --- untagged images -------------------------------------------------------------------------- */
 
 /* What happens after the leader has looked. Below level 9, apply must decide as it always has. */
-static void test_deletion__apply_checks_again_from_level_9(void **state)
+static void test_deletion__apply_checks_again_from_level_9(void **)
 {
     static void (*const changes[])(struct scene *scene) = {
         pull_image, pull_platform, lease_platform, quarantine, freeze, stay_in_undo};
     struct catalog_fixture fixture;
     struct scene scene;
 
-    (void)state;
     for (size_t i = 0; i < 2 * COUNT(changes); i++) {
         bool is_old = i % 2 == 0;
 
@@ -571,12 +561,11 @@ static void test_deletion__apply_checks_again_from_level_9(void **state)
 }
 
 /* The record of a pull may be half a day old. */
-static void test_deletion__the_limit_counts_from_the_last_pull(void **state)
+static void test_deletion__the_limit_counts_from_the_last_pull(void **)
 {
     struct catalog_fixture fixture;
     struct scene scene;
 
-    (void)state;
     scene_open(&scene, &fixture, WEB, SHOP_LEVEL_OWN);
     condemn_by_limit(&scene);
     fixture.time_ms += DAY_MS;
@@ -588,12 +577,11 @@ static void test_deletion__the_limit_counts_from_the_last_pull(void **state)
     fixture_end(&fixture);
 }
 
-static void test_deletion__the_limit_does_not_apply_to_remotes(void **state)
+static void test_deletion__the_limit_does_not_apply_to_remotes(void **)
 {
     struct catalog_fixture fixture;
     struct scene scene;
 
-    (void)state;
     scene_open(&scene, &fixture, HUB, SHOP_LEVEL_OWN);
     APPLY(&fixture, command_untagged_lifetime_put, text_of(""), LIMIT_MS);
     (void)cache_one(&fixture, HUB, "next", TAG);
@@ -603,12 +591,11 @@ static void test_deletion__the_limit_does_not_apply_to_remotes(void **state)
     fixture_end(&fixture);
 }
 
-static void test_deletion__a_shared_platform_keeps_no_old_index(void **state)
+static void test_deletion__a_shared_platform_keeps_no_old_index(void **)
 {
     struct catalog_fixture fixture;
     struct scene scene;
 
-    (void)state;
     scene_open(&scene, &fixture, WEB, SHOP_LEVEL_OWN);
     condemn_by_limit(&scene);
     (void)put_index(&scene, "next index", "platform", TAG);
@@ -619,14 +606,13 @@ static void test_deletion__a_shared_platform_keeps_no_old_index(void **state)
     fixture_end(&fixture);
 }
 
-static void test_deletion__attachments_leave_with_an_untagged_image(void **state)
+static void test_deletion__attachments_leave_with_an_untagged_image(void **)
 {
     char text[DIGEST_TEXT_MAX], tag[DIGEST_TEXT_MAX + 8];
     struct digest attestation, referrer;
     struct catalog_fixture fixture;
     struct scene scene;
 
-    (void)state;
     scene_open(&scene, &fixture, WEB, SHOP_LEVEL_OWN);
     condemn_by_limit(&scene);
     fixture.time_ms += LIMIT_MS + HOUR_MS;
@@ -644,12 +630,11 @@ static void test_deletion__attachments_leave_with_an_untagged_image(void **state
 }
 
 /* The index is deleted two days after the platform has lost a tag of its own. */
-static void test_deletion__a_platform_keeps_its_own_undo_period(void **state)
+static void test_deletion__a_platform_keeps_its_own_undo_period(void **)
 {
     struct catalog_fixture fixture;
     struct scene scene;
 
-    (void)state;
     scene_open(&scene, &fixture, WEB, SHOP_LEVEL_OWN);
     condemn_by_undo(&scene);
     fixture_image(&fixture, WEB, "platform", "amd64");
@@ -666,12 +651,11 @@ static void test_deletion__a_platform_keeps_its_own_undo_period(void **state)
 }
 
 /* One command is written while the clocks are a year ahead, so all later stamps are ahead. */
-static void test_deletion__ages_follow_a_corrected_clock(void **state)
+static void test_deletion__ages_follow_a_corrected_clock(void **)
 {
     struct catalog_fixture fixture;
     struct scene scene;
 
-    (void)state;
     for (const struct way *way = ways; way < ways + COUNT(ways); way++) {
         if (way->deleter >= DELETER_UNUSED) {
             continue;
@@ -692,12 +676,11 @@ static void test_deletion__ages_follow_a_corrected_clock(void **state)
 }
 
 /* The image has a successor, so that no other reason keeps it. */
-static void test_deletion__no_tag_expires_where_only_promotions_write(void **state)
+static void test_deletion__no_tag_expires_where_only_promotions_write(void **)
 {
     struct catalog_fixture fixture;
     struct scene scene;
 
-    (void)state;
     scene_open(&scene, &fixture, WEB, SHOP_LEVEL_OWN);
     condemn_by_expiry(&scene);
     (void)fixture_image(&fixture, WEB, "successor", "1.1");
@@ -709,7 +692,7 @@ static void test_deletion__no_tag_expires_where_only_promotions_write(void **sta
     fixture_end(&fixture);
 }
 
-static void test_deletion__each_repository_has_its_own_protection(void **state)
+static void test_deletion__each_repository_has_its_own_protection(void **)
 {
     static const char *const repositories[] = {"dev/shop/api", WEB, "dev/shop/zoo"};
     struct catalog_txn txn;
@@ -717,7 +700,6 @@ static void test_deletion__each_repository_has_its_own_protection(void **state)
     struct catalog_fixture fixture;
     struct scene scene;
 
-    (void)state;
     scene_open(&scene, &fixture, WEB, SHOP_LEVEL_OWN);
     condemn_by_limit(&scene);
     for (size_t i = 0; i < COUNT(repositories); i++) {
@@ -735,12 +717,11 @@ static void test_deletion__each_repository_has_its_own_protection(void **state)
     fixture_end(&fixture);
 }
 
-static void test_deletion__only_the_leader_waits_after_a_restore(void **state)
+static void test_deletion__only_the_leader_waits_after_a_restore(void **)
 {
     struct catalog_fixture fixture;
     struct scene scene;
 
-    (void)state;
     scene_open(&scene, &fixture, WEB, SHOP_LEVEL_OWN);
     restore(&scene);
     for (enum deletion_mode mode = DELETION_AUTOMATIC; mode <= DELETION_APPLIED; mode++) {
@@ -753,13 +734,12 @@ static void test_deletion__only_the_leader_waits_after_a_restore(void **state)
     fixture_end(&fixture);
 }
 
-static void test_deletion__an_explanation_names_the_reason_that_lasts_longest(void **state)
+static void test_deletion__an_explanation_names_the_reason_that_lasts_longest(void **)
 {
     const struct deletion automatic = {.deleter = DELETER_UNTAGGED, .mode = DELETION_AUTOMATIC};
     struct catalog_fixture fixture;
     struct scene scene;
 
-    (void)state;
     scene_open(&scene, &fixture, WEB, SHOP_LEVEL_OWN);
     condemn_by_limit(&scene);
     fixture.time_ms += LIMIT_MS - HOUR_MS / 2;
@@ -775,9 +755,8 @@ static void test_deletion__an_explanation_names_the_reason_that_lasts_longest(vo
     fixture_end(&fixture);
 }
 
-static void test_deletion__apply_waits_for_the_limit_at_every_level(void **state)
+static void test_deletion__apply_waits_for_the_limit_at_every_level(void **)
 {
-    (void)state;
     for (unsigned level = LEVEL_8; level <= LEVEL_9; level++) {
         struct catalog_fixture fixture;
         struct scene scene;
@@ -824,7 +803,7 @@ static void delete_index(struct scene *scene)
 }
 
 /* In each row, the image loses its tag a day after its push, and then something happens. */
-static void test_deletion__without_a_limit_spares_what_may_be_in_use(void **state)
+static void test_deletion__without_a_limit_spares_what_may_be_in_use(void **)
 {
     static const struct {
         const char *name;
@@ -850,7 +829,6 @@ static void test_deletion__without_a_limit_spares_what_may_be_in_use(void **stat
     const struct deletion now = {
         .deleter = DELETER_UNTAGGED, .mode = DELETION_REQUESTED, .ignores_limit = true};
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct catalog_fixture fixture;
         enum keep_reason reason;

@@ -92,7 +92,7 @@ static void test_versions__the_proof_is_checked(void **state)
 }
 
 /* Three series of 1,000 do not fit in one entry. */
-static void test_versions__a_long_proof_takes_several_entries(void **state)
+static void test_versions__a_long_proof_takes_several_entries(void **)
 {
     static const struct retention_tag tags[] = {{.name = {(const uint8_t *)"0.0.0-a", 7}},
                                                 {.name = {(const uint8_t *)"0.0.0-b", 7}},
@@ -102,7 +102,6 @@ static void test_versions__a_long_proof_takes_several_entries(void **state)
     struct retention_batch batch = {.tags = tags, .n_tags = 4};
     char tag[32];
 
-    (void)state;
     for (unsigned i = 0; i < 6 * KEEP_COUNT_MAX; i++) {
         snprintf(tag, sizeof tag, "1.%u.0-%c", i * 7919 % 6007, "abc"[i % 3]);
         version_ranks_add(&plan.bounds.versions, text_of(tag), i);
@@ -219,7 +218,7 @@ static void test_kinds__a_rule_sees_only_its_own(void **state)
 }
 
 /* Members of the earlier version take the commit id for the highest version, and all must agree. */
-static void test_level_6__apply_judges_as_before(void **state)
+static void test_level_6__apply_judges_as_before(void **)
 {
     struct catalog_fixture fixture;
     const struct bytes proof = text_of("4815162");
@@ -232,7 +231,6 @@ static void test_level_6__apply_judges_as_before(void **state)
                                     .tags = &release,
                                     .n_tags = 1};
 
-    (void)state;
     for (unsigned level = LEVEL_6; level <= LEVEL_7; level++) {
         struct retention_plan plan = {.repository_size = 0};
         static struct found_tags found;
@@ -370,9 +368,8 @@ static void run_sweep(struct catalog_fixture *fixture, const struct sweep *sweep
     assert_int_equal(fixture_apply(fixture, &command), OK);
 }
 
-static void test_sweep__removes_only_what_its_proof_displaces(void **state)
+static void test_sweep__removes_only_what_its_proof_displaces(void **)
 {
-    (void)state;
     for (const struct sweep *row = sweeps; row < sweeps + sizeof sweeps / sizeof *sweeps; row++) {
         struct catalog_fixture fixture;
         struct bytes names[8];
@@ -418,11 +415,10 @@ static enum error sweep_expired(struct catalog_fixture *fixture, unsigned n)
     return fixture_apply(fixture, &command);
 }
 
-static void test_sweep__judges_each_expired_tag_up_to_its_limit(void **state)
+static void test_sweep__judges_each_expired_tag_up_to_its_limit(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     shop_open(&fixture);
     push_many(&fixture, RETENTION_BATCH_MAX + 1);
     assert_int_equal(expire_tag(&fixture, WEB, "b1", NULL, 1), OK);

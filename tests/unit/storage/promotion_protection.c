@@ -302,7 +302,7 @@ static enum keep_reason protection_of(struct catalog_fixture *fixture, const cha
 }
 
 /* Holds are in the order of their ids. */
-static void test_protection__names_the_first_of_two_holds_that_covers_an_index(void **state)
+static void test_protection__names_the_first_of_two_holds_that_covers_an_index(void **)
 {
     static const struct {
         const char *first, *second; /* What is in quarantine; NULL: the hold is a freeze. */
@@ -319,7 +319,6 @@ static void test_protection__names_the_first_of_two_holds_that_covers_an_index(v
     };
     const struct digest index = digest_of_text("index");
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         const char *const held[] = {rows[i].first, rows[i].second};
         struct catalog_fixture fixture;
@@ -346,13 +345,12 @@ static void test_protection__names_the_first_of_two_holds_that_covers_an_index(v
     }
 }
 
-static void test_protection__what_is_too_deep_to_search_for_leases(void **state)
+static void test_protection__what_is_too_deep_to_search_for_leases(void **)
 {
     const struct digest deep = nested_digest(9);
     struct catalog_fixture fixture;
     struct digest other;
 
-    (void)state;
     shop_open_at(&fixture, LEVEL_7);
     nested_beyond_limit(&fixture, WEB);
     release_upgrade(&fixture);
@@ -389,11 +387,10 @@ static void test_protection__what_is_in_too_many_repositories_to_search(void **s
 }
 
 /* The image has lost its only tag, so only that tag's lease keeps it. */
-static void test_protection__a_revision_from_before_the_upgrade(void **state)
+static void test_protection__a_revision_from_before_the_upgrade(void **)
 {
     struct story *story = story_tell(",\"tags\":{\"keepRevisions\":2}", "level 8: a/1.0, b/1.0");
 
-    (void)state;
     shop_announce(&story->fixture, 1, LEVEL_10);
     shop_announce(&story->fixture, 2, LEVEL_10);
     story_play(story, "=migrate");
@@ -404,11 +401,10 @@ static void test_protection__a_revision_from_before_the_upgrade(void **state)
 }
 
 /* Leases are sorted by their holders, and that of the ended revision begins with "revision/". */
-static void test_protection__a_lease_beside_one_that_has_ended(void **state)
+static void test_protection__a_lease_beside_one_that_has_ended(void **)
 {
     static const char *const holders[] = {"cluster/eu", "staging"};
 
-    (void)state;
     for (size_t i = 0; i < COUNT(holders); i++) {
         struct story *story =
             story_tell(",\"tags\":{\"keepRevisions\":2}", "a/1.0, b/1.0, 1.1, 1.2");

@@ -263,9 +263,8 @@ static void test_retired__tag_keeps_its_undo_period_when_another_goes(void **sta
 }
 
 /* Only for the images of that rule, and from LEVEL_10 on. */
-static void test_retired__follows_a_shorter_undo_period(void **state)
+static void test_retired__follows_a_shorter_undo_period(void **)
 {
-    (void)state;
     for (unsigned level = LEVEL_9; level <= LEVEL_10; level++) {
         const struct retention_rule month = {.newest = 1, .undo_ms = 30 * DAY_MS};
         struct catalog_fixture fixture;
@@ -406,9 +405,8 @@ static void test_why__has_a_sentence_of_its_own_for_each_cause(void **state)
 
 /* --- the walk --------------------------------------------------------------------------------- */
 
-static bool list_tag(void *data, struct bytes tag, const struct digest *digest)
+static bool list_tag(void *data, struct bytes tag, const struct digest *)
 {
-    (void)digest;
     buffer_print(data, BYTES_FMT " ", BYTES_ARG(tag));
     return true;
 }
@@ -499,7 +497,7 @@ static void limit_untagged(struct catalog_fixture *fixture)
     fixture->time_ms += DAY_MS;
 }
 
-static void test_collection__counts_all_images_and_audits_the_promoted_ones(void **state)
+static void test_collection__counts_all_images_and_audits_the_promoted_ones(void **)
 {
     struct story *story = story_tell(NULL, "a/, !b/");
     struct audit_record record;
@@ -507,7 +505,6 @@ static void test_collection__counts_all_images_and_audits_the_promoted_ones(void
     struct catalog_txn txn;
     size_t n_audited = 0;
 
-    (void)state;
     limit_untagged(&story->fixture);
     assert_int_equal(expire_all(&story->fixture), 3);
     catalog_read(story->fixture.catalog, &txn);
@@ -549,9 +546,8 @@ static void test_collection__takes_fewer_images_at_once_if_they_are_large(void *
     assert_int_equal(expire_all(fixture), 4);
 }
 
-static void test_collection__at_level_8_takes_attachments_only_with_retired_images(void **state)
+static void test_collection__at_level_8_takes_attachments_only_with_retired_images(void **)
 {
-    (void)state;
     for (unsigned is_retired = 0; is_retired < 2; is_retired++) {
         struct story *story = story_tell(NULL, "level 8: =open, ^a/old, ^b/new, $a");
         struct catalog_fixture *fixture = &story->fixture;

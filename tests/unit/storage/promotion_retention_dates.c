@@ -156,11 +156,10 @@ static void test_dates__a_later_rule_sees_restored_tags_as_they_were(void **stat
     expect_order(fixture, "c b ");
 }
 
-static void test_dates__are_refused_while_an_older_member_would(void **state)
+static void test_dates__are_refused_while_an_older_member_would(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_6);
     assert_int_equal(put_dated(&fixture, "a", "a", 1000), ERROR_INVALID);

@@ -109,16 +109,14 @@ static void begin_set(const char *gates)
     set_request(&fixture, "A", "dev", "test", "1.0");
 }
 
-static int teardown(void **state)
+static int teardown(void **)
 {
-    (void)state;
     fixture_release(&fixture);
     return 0;
 }
 
-static void test_storage__a_cold_layer_is_reserved_until_the_commit(void **state)
+static void test_storage__a_cold_layer_is_reserved_until_the_commit(void **)
 {
-    (void)state;
     begin(LEVEL_8, true);
     assert_int_equal(record().store, STORE_BUCKET);
     assert_string_equal(shop_commit(&fixture, "A").code, "LAYERS_FETCHING");
@@ -132,9 +130,8 @@ static void test_storage__a_cold_layer_is_reserved_until_the_commit(void **state
     assert_int_equal(record().store, STORE_BUCKET);
 }
 
-static void test_storage__a_blocked_promotion_reserves_nothing(void **state)
+static void test_storage__a_blocked_promotion_reserves_nothing(void **)
 {
-    (void)state;
     begin(LEVEL_8, true);
     assert_string_equal(shop_commit(&fixture, "A").code, "LAYERS_FETCHING");
     assert_int_equal(record().store, STORE_BOTH);
@@ -144,7 +141,7 @@ static void test_storage__a_blocked_promotion_reserves_nothing(void **state)
     assert_int_equal(shop_state(&fixture, "A"), PROMOTION_OPEN);
 }
 
-static void test_storage__a_rollback_to_a_lost_blob_is_blocked_without_a_bucket(void **state)
+static void test_storage__a_rollback_to_a_lost_blob_is_blocked_without_a_bucket(void **)
 {
     char memory[PROMOTION_ID_SIZE + 1];
     struct promotion_request_item item = {
@@ -155,7 +152,6 @@ static void test_storage__a_rollback_to_a_lost_blob_is_blocked_without_a_bucket(
                                         .items = &item,
                                         .n_items = 1};
 
-    (void)state;
     begin(LEVEL_8, false);
     set_holder(1, true);
     set_holder(2, true);
@@ -178,7 +174,7 @@ static struct shop_result commit_checked(const struct digest *checked)
     return shop_result_of(&fixture, &command);
 }
 
-static void test_storage__only_the_checked_plan_is_committed(void **state)
+static void test_storage__only_the_checked_plan_is_committed(void **)
 {
     char memory[PROMOTION_ID_SIZE + 1];
     const struct digest none = {};
@@ -186,7 +182,6 @@ static void test_storage__only_the_checked_plan_is_committed(void **state)
     struct catalog_txn txn;
     struct digest plan;
 
-    (void)state;
     begin(LEVEL_8, true);
     assert_string_equal(commit_checked(&none).code, "LAYERS_FETCHING");
     set_holder(1, true);
@@ -216,34 +211,31 @@ static enum error import(void)
     return fixture_apply(&fixture, &command);
 }
 
-static void test_storage__the_one_import_is_not_spent_on_a_lost_blob(void **state)
+static void test_storage__the_one_import_is_not_spent_on_a_lost_blob(void **)
 {
-    (void)state;
     begin(LEVEL_8, false);
     assert_int_equal(import(), ERROR_CONFLICT);
     set_holder(1, true);
     assert_int_equal(import(), OK);
 }
 
-static void test_storage__an_object_counts_below_its_level(void **state)
+static void test_storage__an_object_counts_below_its_level(void **)
 {
-    (void)state;
     begin(LEVEL_7, true);
     assert_int_equal(shop_commit(&fixture, "A").status, OK);
 }
 
-static void test_storage__a_lost_blob_is_waited_for_below_its_level(void **state)
+static void test_storage__a_lost_blob_is_waited_for_below_its_level(void **)
 {
     struct shop_result result;
 
-    (void)state;
     begin(LEVEL_7, false);
     result = shop_commit(&fixture, "A");
     assert_string_equal(result.code, "REPLICAS_MISSING");
     assert_non_null(strstr(result.text, "1 of 2 digests are on fewer than 2 nodes: sha256:"));
 }
 
-static void test_storage__the_target_decides_how_many_copies_are_enough(void **state)
+static void test_storage__the_target_decides_how_many_copies_are_enough(void **)
 {
     static const struct {
         const char *name;
@@ -257,7 +249,6 @@ static void test_storage__the_target_decides_how_many_copies_are_enough(void **s
     };
     const struct digest manifest = digest_of_text("web-1");
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         unsigned copies = 0;
 
@@ -275,20 +266,18 @@ static void test_storage__the_target_decides_how_many_copies_are_enough(void **s
     }
 }
 
-static void test_storage__a_high_quorum_does_not_count_below_its_level(void **state)
+static void test_storage__a_high_quorum_does_not_count_below_its_level(void **)
 {
-    (void)state;
     begin(LEVEL_7, true);
     site_join(&fixture, 3, (struct label_change){});
     set_setting("test/**", (struct replication_setting){3, 3, STORE_DISK});
     assert_int_equal(shop_commit(&fixture, "A").status, OK);
 }
 
-static void test_storage__a_refusal_names_the_digest_that_lacks_a_copy(void **state)
+static void test_storage__a_refusal_names_the_digest_that_lacks_a_copy(void **)
 {
     static const char *const contents[] = {"web-1", "layer"};
 
-    (void)state;
     begin(LEVEL_8, false);
     set_holder(1, true);
     set_holder(2, true);
@@ -309,11 +298,10 @@ static void test_storage__a_refusal_names_the_digest_that_lacks_a_copy(void **st
 
 #define PEOPLE "{\"id\":\"people\",\"type\":\"approvals\",\"rules\":[{\"min\":1}]}"
 
-static void test_storage__the_last_image_of_a_set_is_fetched_too(void **state)
+static void test_storage__the_last_image_of_a_set_is_fetched_too(void **)
 {
     const struct evaluation *evaluation;
 
-    (void)state;
     begin_set("");
     evaluation = set_evaluate(&fixture, "A");
     assert_true(evaluation_is_due(evaluation) && !evaluation->awaits_bucket);
@@ -327,9 +315,8 @@ static void test_storage__the_last_image_of_a_set_is_fetched_too(void **state)
     assert_int_equal(shop_commit(&fixture, "A").status, OK);
 }
 
-static void test_storage__cached_layers_stay_while_people_decide(void **state)
+static void test_storage__cached_layers_stay_while_people_decide(void **)
 {
-    (void)state;
     begin_set(PEOPLE);
     assert_false(set_evaluate(&fixture, "A")->is_fetching);
     set_holder(1, true);
@@ -339,9 +326,8 @@ static void test_storage__cached_layers_stay_while_people_decide(void **state)
     assert_false(evaluation_is_due(set_evaluate(&fixture, "A")));
 }
 
-static void test_storage__a_ready_promotion_needs_no_reservation(void **state)
+static void test_storage__a_ready_promotion_needs_no_reservation(void **)
 {
-    (void)state;
     begin_set("");
     set_holder(1, true);
     set_holder(2, true);
@@ -349,9 +335,8 @@ static void test_storage__a_ready_promotion_needs_no_reservation(void **state)
 }
 
 /* Its source wants one copy, so no repair would make a second. */
-static void test_storage__a_missing_copy_is_reserved_only_in_a_cluster_with_a_bucket(void **state)
+static void test_storage__a_missing_copy_is_reserved_only_in_a_cluster_with_a_bucket(void **)
 {
-    (void)state;
     for (int has_bucket = 0; has_bucket < 2; has_bucket++) {
         struct digest image;
 
@@ -381,9 +366,8 @@ static bool check_says(const char *text)
     return strstr(set_outcome(set_evaluate(&fixture, "A"), "replicated")->text, text) != NULL;
 }
 
-static void test_storage__a_note_is_shown_until_it_is_removed(void **state)
+static void test_storage__a_note_is_shown_until_it_is_removed(void **)
 {
-    (void)state;
     begin(LEVEL_8, true);
     note(STORAGE_CODE_DELAYED, "it answers with 503");
     assert_true(check_says("it answers with 503"));
@@ -398,7 +382,7 @@ static void test_storage__a_note_is_shown_until_it_is_removed(void **state)
     assert_true(evaluation_is_due(set_evaluate(&fixture, "A")));
 }
 
-static void test_storage__the_leader_checks_a_fetch_at_intervals(void **state)
+static void test_storage__the_leader_checks_a_fetch_at_intervals(void **)
 {
     char due[1][PROMOTION_ID_SIZE + 1], unverified[1][PROMOTION_ID_SIZE + 1];
     struct watch_turn turn = {
@@ -406,7 +390,6 @@ static void test_storage__the_leader_checks_a_fetch_at_intervals(void **state)
     struct promotion_watch *watch;
     uint64_t began_ms;
 
-    (void)state;
     begin(LEVEL_8, true);
     assert_string_equal(shop_commit(&fixture, "A").code, "LAYERS_FETCHING");
     watch = promotion_watch_open(fixture.catalog);

@@ -53,12 +53,11 @@ static enum error tag_delete(struct catalog_fixture *fixture, const char *tag)
     return fixture_apply(fixture, &command);
 }
 
-static void test_tags(void **state)
+static void test_tags(void **)
 {
     struct catalog_fixture fixture;
     struct digest image;
 
-    (void)state;
     fixture_init(&fixture);
     image = fixture_image(&fixture, REPO, "image", "v1");
     keep_untagged(&fixture, "", KEPT_MS);
@@ -75,12 +74,11 @@ static void test_tags(void **state)
 }
 
 /* A second push of the image starts the time anew. */
-static void test_pushed_again(void **state)
+static void test_pushed_again(void **)
 {
     struct catalog_fixture fixture;
     struct digest image;
 
-    (void)state;
     fixture_init(&fixture);
     keep_untagged(&fixture, "", KEPT_MS);
     image = fixture_image(&fixture, REPO, "image", NULL);
@@ -92,12 +90,11 @@ static void test_pushed_again(void **state)
 }
 
 /* A platform's image whose index is still to come, however short the setting. */
-static void test_a_push_is_good_for_a_lease(void **state)
+static void test_a_push_is_good_for_a_lease(void **)
 {
     struct catalog_fixture fixture;
     struct digest image;
 
-    (void)state;
     fixture_init(&fixture);
     keep_untagged(&fixture, "", LIFETIME_MIN_MS);
     image = fixture_image(&fixture, REPO, "image", NULL);
@@ -109,7 +106,7 @@ static void test_a_push_is_good_for_a_lease(void **state)
 }
 
 /* What an index names and what refers to something that is there stays with it. */
-static void test_relatives(void **state)
+static void test_relatives(void **)
 {
     struct catalog_fixture fixture;
     struct manifest_put put;
@@ -117,7 +114,6 @@ static void test_relatives(void **state)
     struct bytes tag = text_of("all");
     struct digest image, signature;
 
-    (void)state;
     fixture_init(&fixture);
     keep_untagged(&fixture, "", KEPT_MS);
     image = fixture_image(&fixture, REPO, "image", NULL);
@@ -174,13 +170,12 @@ static enum error extend(struct catalog_fixture *fixture, const struct lease *le
 }
 
 /* A longer lease may have come between the request's read and its command. */
-static void test_leases__an_extension_never_shortens(void **state)
+static void test_leases__an_extension_never_shortens(void **)
 {
     struct lease lease = {.repository = text_of(REPO), .holder = text_of("cluster/eu")};
     struct catalog_fixture fixture;
     uint64_t end_ms;
 
-    (void)state;
     fixture_init(&fixture);
     lease.digest = fixture_image(&fixture, REPO, "image", NULL);
     lease.until_ms = fixture.time_ms + KEPT_MS;
@@ -195,14 +190,13 @@ static void test_leases__an_extension_never_shortens(void **state)
 }
 
 /* Somebody runs it: it stays until he says so or his time is over, and cannot be deleted. */
-static void test_leases(void **state)
+static void test_leases(void **)
 {
     struct digest nothing = digest_of_text("nothing");
     struct catalog_fixture fixture;
     struct digest image;
     char hash[65];
 
-    (void)state;
     fixture_init(&fixture);
     keep_untagged(&fixture, "", KEPT_MS);
     image = fixture_image(&fixture, REPO, "image", NULL);
@@ -227,14 +221,13 @@ static void test_leases(void **state)
 }
 
 /* The same bytes pushed as something else: who needed them does so still. */
-static void test_another_media_type(void **state)
+static void test_another_media_type(void **)
 {
     struct catalog_fixture fixture;
     struct manifest_put put;
     struct digest image;
     char hash[65];
 
-    (void)state;
     fixture_init(&fixture);
     keep_untagged(&fixture, "", KEPT_MS);
     image = fixture_image(&fixture, REPO, "image", "v1");
@@ -267,7 +260,7 @@ int mdb_cursor_get(MDB_cursor *cursor, MDB_val *key, MDB_val *value, MDB_cursor_
 
 /* Stands for promotion.commit: [tag, number of the image, revisions to keep]. */
 static void apply_revision(const struct command_context *context, struct unpacker *body,
-                           struct outcome *outcome)
+                           struct outcome *)
 {
     struct digest digest;
     uint64_t image, keep;
@@ -280,12 +273,11 @@ static void apply_revision(const struct command_context *context, struct unpacke
     digest_of(DIGEST_SHA256, bytes_of(&image, sizeof image), &digest);
     reads = 0;
     catalog_keep_revision(context, text_of(REPO), tag, &digest, keep);
-    (void)outcome;
 }
 
 /* Leases of other holders and of other tags: [how many]. */
 static void apply_others(const struct command_context *context, struct unpacker *body,
-                         struct outcome *outcome)
+                         struct outcome *)
 {
     uint64_t n = unpack_uint(body);
 
@@ -297,7 +289,6 @@ static void apply_others(const struct command_context *context, struct unpacker 
         digest_of(DIGEST_SHA256, bytes_of(&i, sizeof i), &lease.digest);
         catalog_lease_put(context->txn, &lease);
     }
-    (void)outcome;
 }
 
 #define KIND_REVISION ((enum command_kind)903)
@@ -345,14 +336,13 @@ static unsigned kept(struct catalog_fixture *fixture)
 
 /* The last ones stay; what comes again counts as new. However much else is leased in the
  * repository, an entry only goes through the tag's own. */
-static void test_revisions(void **state)
+static void test_revisions(void **)
 {
     struct catalog_fixture fixture;
     struct buffer command = fixture_command();
     struct command_id id;
     char hash[65];
 
-    (void)state;
     fixture_init(&fixture);
     catalog_close(fixture.catalog);
     fixture_add_rows(&fixture, revision_rows, 2);

@@ -31,13 +31,12 @@ static size_t count_since(struct catalog_txn *txn, uint64_t since_ms, bool is_co
     return n;
 }
 
-static void test_awaited__a_manifest_ends_only_the_wait_of_its_pusher(void **state)
+static void test_awaited__a_manifest_ends_only_the_wait_of_its_pusher(void **)
 {
     const struct content_name name = {text_of("app"), digest_of_text("layer")};
     struct catalog_fixture fixture;
     struct catalog_txn txn;
 
-    (void)state;
     fixture_init(&fixture);
     catalog_read(fixture.catalog, &txn);
     awaited_note(&txn, text_of("alice"), &name, 1);
@@ -54,14 +53,13 @@ static void test_awaited__a_manifest_ends_only_the_wait_of_its_pusher(void **sta
     fixture_end(&fixture);
 }
 
-static void test_awaited__a_full_list_admits_what_it_has_lost(void **state)
+static void test_awaited__a_full_list_admits_what_it_has_lost(void **)
 {
     struct content_name name;
     struct catalog_fixture fixture;
     struct catalog_txn txn;
     char repository[NAME_MAX_SIZE + 1];
 
-    (void)state;
     fixture_init(&fixture);
     catalog_read(fixture.catalog, &txn);
     digest_of(DIGEST_SHA512, text_of("layer"), &name.digest);

@@ -168,13 +168,12 @@ static enum error check(struct fixture *fixture, size_t offset, size_t length)
 
 /* --- the sums themselves --------------------------------------------------------------------- */
 
-static void test_chunk_sums__any_pieces_give_the_same_sums(void **state)
+static void test_chunk_sums__any_pieces_give_the_same_sums(void **)
 {
     size_t size = 2 * CHUNK_SIZE + 12345, at = 0, step = 1;
     uint8_t *content = calloc(1, size);
     struct chunk_sums one, other;
 
-    (void)state;
     assert_non_null(content);
     chunk_sums_init(&one);
     chunk_sums_init(&other);

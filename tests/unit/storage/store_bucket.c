@@ -144,9 +144,8 @@ static uint64_t fields_of_record(void)
     return value.data[0] & 15u;
 }
 
-static void test_level__an_old_member_is_named(void **state)
+static void test_level__an_old_member_is_named(void **)
 {
-    (void)state;
     begin_at(LEVEL_6);
     assert_int_equal(RUN(command_bucket_put, ADMIN, &bucket, false), ERROR_UNSUPPORTED);
     assert_non_null(strstr(fixture.result.why.text, "node-3"));
@@ -157,9 +156,8 @@ static void test_level__an_old_member_is_named(void **state)
     fixture_end(&fixture);
 }
 
-static void test_encryption__needs_its_level(void **state)
+static void test_encryption__needs_its_level(void **)
 {
-    (void)state;
     begin_at(LEVEL_7);
     bucket.encryption = text_of("AES256");
     assert_int_equal(RUN(command_bucket_put, ADMIN, &bucket, false), ERROR_INVALID);
@@ -170,9 +168,8 @@ static void test_encryption__needs_its_level(void **state)
     fixture_end(&fixture);
 }
 
-static void test_store__follows_all_users(void **state)
+static void test_store__follows_all_users(void **)
 {
-    (void)state;
     begin_at(LEVEL_7);
     assert_int_equal(set_store("dev/*", STORE_BUCKET), ERROR_INVALID);
     MUST(command_bucket_put, ADMIN, &bucket, false);
@@ -212,9 +209,8 @@ static uint64_t writers(const uint64_t *away, size_t n_away)
     return sum;
 }
 
-static void test_writer__is_one_holder_unless_it_is_away(void **state)
+static void test_writer__is_one_holder_unless_it_is_away(void **)
 {
-    (void)state;
     begin_stored(STORE_BOTH);
     assert_int_equal(READ(writers(NULL, 0)), 0);
     STEP(lost, 10);
@@ -223,9 +219,8 @@ static void test_writer__is_one_holder_unless_it_is_away(void **state)
     fixture_end(&fixture);
 }
 
-static void test_names__never_return(void **state)
+static void test_names__never_return(void **)
 {
-    (void)state;
     begin_stored(STORE_BUCKET);
     STEP(stored, 10);
     STEP(abandon, 10);
@@ -285,9 +280,8 @@ static uint64_t repairs_of(uint64_t member)
     return n;
 }
 
-static void test_cold__needs_no_disk(void **state)
+static void test_cold__needs_no_disk(void **)
 {
-    (void)state;
     begin_stored(STORE_BUCKET);
     assert_int_equal(READ(catalog_count_cache(&txn, 1).bytes), LARGE);
     assert_int_equal(READ(catalog_count_cache(&txn, 3).bytes), 0);
@@ -314,9 +308,8 @@ static void test_cold__needs_no_disk(void **state)
     fixture_end(&fixture);
 }
 
-static void test_release__only_of_cold_content_of_the_owner(void **state)
+static void test_release__only_of_cold_content_of_the_owner(void **)
 {
-    (void)state;
     begin_stored(STORE_BOTH);
     evict();
     STEP(lost, 10);
@@ -349,9 +342,8 @@ static void test_release__only_of_cold_content_of_the_owner(void **state)
     fixture_end(&fixture);
 }
 
-static void test_put__moves_only_while_read_only(void **state)
+static void test_put__moves_only_while_read_only(void **)
 {
-    (void)state;
     begin_stored(STORE_BUCKET);
     STEP(lost, 10);
     STEP(begin, 11);
@@ -374,9 +366,8 @@ static void test_put__moves_only_while_read_only(void **state)
     fixture_end(&fixture);
 }
 
-static void test_delete__waits_for_the_disks(void **state)
+static void test_delete__waits_for_the_disks(void **)
 {
-    (void)state;
     begin_stored(STORE_BUCKET);
     assert_int_equal(RUN(command_bucket_delete, ADMIN, false), ERROR_DENIED);
     MUST(command_blob_release, 1, &layer, 1);
@@ -388,9 +379,8 @@ static void test_delete__waits_for_the_disks(void **state)
     fixture_end(&fixture);
 }
 
-static void test_delete__by_force_trusts_no_object(void **state)
+static void test_delete__by_force_trusts_no_object(void **)
 {
-    (void)state;
     begin_stored(STORE_BUCKET);
     STEP(stored, 11);
     MUST(command_bucket_delete, ADMIN, true);
@@ -405,9 +395,8 @@ static void test_delete__by_force_trusts_no_object(void **state)
     fixture_end(&fixture);
 }
 
-static void test_adopt__replaces_no_checked_copy(void **state)
+static void test_adopt__replaces_no_checked_copy(void **)
 {
-    (void)state;
     begin_stored(STORE_BUCKET);
     STEP(lost, 10);
     MUST(command_bucket_adopt, ADMIN, text_of("old/a"), &layer, LARGE);
@@ -430,9 +419,8 @@ static void test_adopt__replaces_no_checked_copy(void **state)
     fixture_end(&fixture);
 }
 
-static void test_adopt__is_no_reason_to_release_a_push(void **state)
+static void test_adopt__is_no_reason_to_release_a_push(void **)
 {
-    (void)state;
     begin_stored(STORE_BUCKET);
     collect();
     MUST(command_bucket_adopt, ADMIN, text_of("old/a"), &layer, LARGE);
@@ -455,12 +443,11 @@ static void raise_level(void)
     }
 }
 
-static void test_unreadable__is_lost_until_its_reason_ends(void **state)
+static void test_unreadable__is_lost_until_its_reason_ends(void **)
 {
     const struct object_fault fault = {FAULT_ARCHIVED, 0, "it answered 403"};
     struct unreadable_object object;
 
-    (void)state;
     begin_stored(STORE_BUCKET);
     assert_int_not_equal(RUN(command_bucket_unreadable, 1, NAME(10), &fault), OK);
     raise_level();
@@ -498,9 +485,8 @@ static bool may_leave(uint64_t member, struct copy_evidence evidence)
     return READ(copy_may_go(&txn, &blob, member, COPY_REMOVAL, &evidence));
 }
 
-static void test_evidence__must_be_of_the_present_object(void **state)
+static void test_evidence__must_be_of_the_present_object(void **)
 {
-    (void)state;
     begin_stored(STORE_BUCKET);
     assert_int_equal(release_with(1, (struct copy_evidence){.object = 10}), ERROR_INVALID);
     raise_level();
@@ -518,9 +504,8 @@ static void test_evidence__must_be_of_the_present_object(void **state)
     fixture_end(&fixture);
 }
 
-static void test_upload__gets_a_new_object(void **state)
+static void test_upload__gets_a_new_object(void **)
 {
-    (void)state;
     begin_stored(STORE_BOTH);
     push("dev/a", LARGE);
     assert_int_equal(STATE(10), OBJECT_STORED);
@@ -534,12 +519,11 @@ static void test_upload__gets_a_new_object(void **state)
     fixture_end(&fixture);
 }
 
-static void test_number__tells_its_cluster(void **state)
+static void test_number__tells_its_cluster(void **)
 {
     static const char one[] = "fedcba98765432100123456789abcdef";
     static const char other[] = "fedcbb98765432100123456789abcdef";
 
-    (void)state;
     assert_int_equal(object_number_make(one, UINT64_MAX), 0xfedcbaffffffffff);
     assert_true(object_number_is_of(one, object_number_make(one, 0)));
     assert_false(object_number_is_of(other, object_number_make(one, UINT64_MAX)));
@@ -547,13 +531,12 @@ static void test_number__tells_its_cluster(void **state)
 }
 
 /* A key with any one byte changed is refused, or is exactly the key of another name. */
-static void test_key__parses_only_itself(void **state)
+static void test_key__parses_only_itself(void **)
 {
     struct object_name name = {.number = 0xabcdef}, read;
     char key[OBJECT_KEY_MAX], again[OBJECT_KEY_MAX];
     bool is_sums;
 
-    (void)state;
     bucket = (struct bucket_record){.prefix = text_of("a/b")};
     digest_of(DIGEST_SHA512, text_of(""), &name.digest);
     object_key(&bucket, &name, key);
@@ -594,9 +577,8 @@ static uint64_t evictable_copies(uint64_t member)
     return n;
 }
 
-static void test_eviction__is_offered_only_copies_that_the_bucket_replaces(void **state)
+static void test_eviction__is_offered_only_copies_that_the_bucket_replaces(void **)
 {
-    (void)state;
     begin_stored(STORE_BOTH);
     assert_int_equal(READ(evictable_copies(1)), 0);
     assert_int_equal(set_store("", STORE_BUCKET), OK);
@@ -629,11 +611,10 @@ static void assert_last_audit_record(const char *kind, json_t *after)
     json_decref(after);
 }
 
-static void test_prune__is_audited_and_keeps_known_objects(void **state)
+static void test_prune__is_audited_and_keeps_known_objects(void **)
 {
     const struct blobs_count deleted = {.blobs = 3, .bytes = 700};
 
-    (void)state;
     begin_stored(STORE_BUCKET);
     MUST(command_bucket_prune, ADMIN, true, NULL);
     assert_last_audit_record("bucket.prune-began", json_pack("{s:b}", "other_clusters", true));
@@ -667,9 +648,8 @@ static uint64_t rewrite_due_ms(void)
     return READ(catalog_rewrite_due_ms(&txn, &layer, &blob));
 }
 
-static void test_rewrite__waits_after_three_losses_unless_a_client_uploads(void **state)
+static void test_rewrite__waits_after_three_losses_unless_a_client_uploads(void **)
 {
-    (void)state;
     begin_rewritten();
     assert_int_equal(rewrite_due_ms(), 0);
     STEP(lost, 13);
@@ -690,9 +670,8 @@ static uint64_t number_due(uint64_t ms, size_t skip)
                : 0;
 }
 
-static void test_deletion__takes_abandoned_objects_at_once_and_stored_ones_later(void **state)
+static void test_deletion__takes_abandoned_objects_at_once_and_stored_ones_later(void **)
 {
-    (void)state;
     begin_stored(STORE_BOTH);
     STEP(lost, 10);
     STEP(begin, 11);
@@ -717,9 +696,8 @@ static void adopt_and_collect(void)
 }
 
 /* An object that was adopted again is in use, so it must leave the list of those to delete. */
-static void test_adopted_object__is_deleted_only_while_unused_and_on_request(void **state)
+static void test_adopted_object__is_deleted_only_while_unused_and_on_request(void **)
 {
-    (void)state;
     begin_at(LEVEL_8);
     bucket.adopt_prefix = text_of("old");
     MUST(command_bucket_put, ADMIN, &bucket, false);
@@ -746,9 +724,8 @@ static size_t count_unreadable_after(const struct digest *after)
     return n;
 }
 
-static void test_unreadable__can_be_listed_in_pages(void **state)
+static void test_unreadable__can_be_listed_in_pages(void **)
 {
-    (void)state;
     begin_rewritten();
     MUST(command_bucket_unreadable, 1, NAME(13), &(struct object_fault){.cause = FAULT_ARCHIVED});
     assert_int_equal(READ(count_unreadable_after(&(struct digest){})), 1);
@@ -757,11 +734,10 @@ static void test_unreadable__can_be_listed_in_pages(void **state)
 }
 
 /* Another bucket must not inherit these names, so the recount lasts until all are forgotten. */
-static void test_delete__forgets_more_names_than_one_command_can(void **state)
+static void test_delete__forgets_more_names_than_one_command_can(void **)
 {
     struct object_name names[OBJECTS_BATCH_MAX];
 
-    (void)state;
     begin_stored(STORE_BOTH);
     for (uint64_t batch = 1; batch <= 2; batch++) {
         for (size_t i = 0; i < OBJECTS_BATCH_MAX; i++) {

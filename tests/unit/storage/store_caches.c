@@ -24,12 +24,11 @@
 
 /* cache/shop/... becomes the first stage of a pipeline, or is none any more. */
 static void rules_apply(const struct command_context *context, struct unpacker *body,
-                        struct outcome *outcome)
+                        struct outcome *)
 {
     const struct bytes pattern = text_of("cache/shop/*"), stage = text_of("dev");
     const enum write_mode mode = WRITE_OPEN;
 
-    (void)outcome;
     catalog_set_rules(context->txn, text_of("shop"), &pattern, &stage, &mode,
                       (size_t)unpack_uint(body));
 }
@@ -86,12 +85,11 @@ static uint64_t used(struct catalog_fixture *fixture, const char *repository)
 
 /* An image by the name "one" or "two" has 28 bytes: the name, "config of one", "layer of one". */
 
-static void test_cache__what_was_not_used_for_longest_goes(void **state)
+static void test_cache__what_was_not_used_for_longest_goes(void **)
 {
     struct catalog_fixture fixture;
     struct digest one, two, six;
 
-    (void)state;
     start(&fixture);
     assert_int_equal(put_cache(&fixture, "cache/**", 60), OK);
     one = fixture_image(&fixture, LAYERS, "one", "a");
@@ -108,12 +106,11 @@ static void test_cache__what_was_not_used_for_longest_goes(void **state)
 }
 
 /* Every build pushes under the same tag, and most of its layers are those of the last one. */
-static void test_cache__ten_builds_fit_and_never_fail(void **state)
+static void test_cache__ten_builds_fit_and_never_fail(void **)
 {
     struct catalog_fixture fixture;
     char name[4] = "b_0";
 
-    (void)state;
     start(&fixture);
     assert_int_equal(put_cache(&fixture, "cache/**", 3 * 28), OK);
     for (int build = 0; build < 10; build++) {
@@ -125,7 +122,7 @@ static void test_cache__ten_builds_fit_and_never_fail(void **state)
 }
 
 /* A client that found a layer does not push it, so the image that has it has to wait. */
-static void test_cache__a_push_may_build_on_the_newest_image(void **state)
+static void test_cache__a_push_may_build_on_the_newest_image(void **)
 {
     struct reference references[] = {
         {.kind = REFERENCE_CONFIG, .digest = digest_of_text("config of two"), .size = 13},
@@ -134,7 +131,6 @@ static void test_cache__a_push_may_build_on_the_newest_image(void **state)
     struct catalog_fixture fixture;
     struct digest one;
 
-    (void)state;
     start(&fixture);
     assert_int_equal(put_cache(&fixture, "cache/**", 30), OK);
     one = fixture_image(&fixture, LAYERS, "one", "main");
@@ -148,7 +144,7 @@ static void test_cache__a_push_may_build_on_the_newest_image(void **state)
     fixture_end(&fixture);
 }
 
-static void test_cache__what_is_larger_than_all_of_it_is_refused(void **state)
+static void test_cache__what_is_larger_than_all_of_it_is_refused(void **)
 {
     const struct reference layer = {.kind = REFERENCE_LAYER,
                                     .digest = digest_of_text("more than there is room for"),
@@ -156,7 +152,6 @@ static void test_cache__what_is_larger_than_all_of_it_is_refused(void **state)
     struct manifest_put put = fixture_put_of(LAYERS, "large");
     struct catalog_fixture fixture;
 
-    (void)state;
     start(&fixture);
     assert_int_equal(put_cache(&fixture, "cache/**", 30), OK);
     assert_int_equal(fixture_blob(&fixture, LAYERS, "more than there is room for"), OK);
@@ -166,7 +161,7 @@ static void test_cache__what_is_larger_than_all_of_it_is_refused(void **state)
     fixture_end(&fixture);
 }
 
-static void test_cache__has_one_copy_that_may_be_lost(void **state)
+static void test_cache__has_one_copy_that_may_be_lost(void **)
 {
     const struct digest own = digest_of_text("layer of one"), shared = digest_of_text("base");
     struct replication_setting setting;
@@ -174,7 +169,6 @@ static void test_cache__has_one_copy_that_may_be_lost(void **state)
     struct blob_record blob;
     struct catalog_txn txn;
 
-    (void)state;
     start(&fixture);
     assert_int_equal(put_cache(&fixture, "cache/**", 1000), OK);
     (void)fixture_image(&fixture, LAYERS, "one", "main");
@@ -197,12 +191,11 @@ static void test_cache__has_one_copy_that_may_be_lost(void **state)
 }
 
 /* What is there when the cache begins counts, too, and goes first. */
-static void test_cache__begins_with_what_is_there(void **state)
+static void test_cache__begins_with_what_is_there(void **)
 {
     struct catalog_fixture fixture;
     struct digest one, two, mine;
 
-    (void)state;
     start(&fixture);
     one = fixture_image(&fixture, LAYERS, "one", "a");
     two = fixture_image(&fixture, LAYERS, "two", "b");
@@ -215,7 +208,7 @@ static void test_cache__begins_with_what_is_there(void **state)
 }
 
 /* What nodes propose when a disk is full. */
-static void test_cache__makes_room_on_full_disks(void **state)
+static void test_cache__makes_room_on_full_disks(void **)
 {
     const struct eviction_goal goal = {.bytes = 1, .now_ms = 1};
     struct catalog_fixture fixture;
@@ -225,7 +218,6 @@ static void test_cache__makes_room_on_full_disks(void **state)
     struct command_id id;
     struct digest mine, one;
 
-    (void)state;
     start(&fixture);
     mine = fixture_image(&fixture, "dev/web", "six", "1");
     pull(&fixture, "dev/web", &mine);
@@ -244,13 +236,12 @@ static void test_cache__makes_room_on_full_disks(void **state)
     fixture_end(&fixture);
 }
 
-static void test_cache__a_stage_is_none(void **state)
+static void test_cache__a_stage_is_none(void **)
 {
     struct catalog_fixture fixture;
     struct catalog_txn txn;
     struct digest one, two;
 
-    (void)state;
     start(&fixture);
     set_rules(&fixture, 1);
     one = fixture_image(&fixture, "cache/shop/web", "one", "1");
@@ -268,12 +259,11 @@ static void test_cache__a_stage_is_none(void **state)
 }
 
 /* What came while it was a stage makes room like the rest. */
-static void test_cache__begins_when_a_pipeline_lets_go(void **state)
+static void test_cache__begins_when_a_pipeline_lets_go(void **)
 {
     struct catalog_fixture fixture;
     struct digest one, two;
 
-    (void)state;
     start(&fixture);
     set_rules(&fixture, 1);
     assert_int_equal(put_cache(&fixture, "cache/**", 30), OK);
@@ -285,7 +275,7 @@ static void test_cache__begins_when_a_pipeline_lets_go(void **state)
     fixture_end(&fixture);
 }
 
-static void test_cache__needs_a_size_as_long_as_it_is_one(void **state)
+static void test_cache__needs_a_size_as_long_as_it_is_one(void **)
 {
     const struct quota tags = {.max_bytes = QUOTA_NONE, .max_tags = 5};
     struct catalog_fixture fixture;
@@ -293,7 +283,6 @@ static void test_cache__needs_a_size_as_long_as_it_is_one(void **state)
     struct command_id id;
     struct digest one;
 
-    (void)state;
     start(&fixture);
     assert_int_equal(put_cache(&fixture, "", 100), ERROR_INVALID);
     assert_int_equal(put_cache(&fixture, "cache/**", 0), ERROR_INVALID);

@@ -83,13 +83,12 @@ static bool renew(struct catalog_fixture *fixture, const char *repository, const
 }
 
 /* A finished upload without a manifest goes when its grace period is over, and not before. */
-static void test_upload_without_manifest(void **state)
+static void test_upload_without_manifest(void **)
 {
     struct catalog_fixture fixture;
     struct collect_result collected;
     char hash[65];
 
-    (void)state;
     fixture_init(&fixture);
     begin(&fixture);
     assert_int_equal(fixture_blob(&fixture, "dev/a", "layer"), OK);
@@ -107,14 +106,13 @@ static void test_upload_without_manifest(void **state)
 
 /* What a manifest names stays for ever; after its deletion for a grace period, then all of it goes.
  */
-static void test_image(void **state)
+static void test_image(void **)
 {
     struct catalog_fixture fixture;
     struct collect_result collected;
     struct digest image;
     char hash[65];
 
-    (void)state;
     fixture_init(&fixture);
     begin(&fixture);
     image = fixture_image(&fixture, "dev/a", "image", "v1");
@@ -130,12 +128,11 @@ static void test_image(void **state)
 }
 
 /* Some clients push a manifest as a blob first: nothing of it stays behind. */
-static void test_manifest_pushed_as_blob(void **state)
+static void test_manifest_pushed_as_blob(void **)
 {
     struct catalog_fixture fixture;
     struct digest image;
 
-    (void)state;
     fixture_init(&fixture);
     begin(&fixture);
     assert_int_equal(fixture_blob(&fixture, "dev/a", "image"), OK);
@@ -149,7 +146,7 @@ static void test_manifest_pushed_as_blob(void **state)
 
 /* The same bytes are a manifest and, of another manifest, the config: who asks whether the manifest
  * is there does not end the link that the other one needs. */
-static void test_manifest_that_is_a_config(void **state)
+static void test_manifest_that_is_a_config(void **)
 {
     const struct digest inner = digest_of_text("inner");
     const struct reference reference = {REFERENCE_CONFIG, inner, strlen("inner"), false, "", 0, 0};
@@ -157,7 +154,6 @@ static void test_manifest_that_is_a_config(void **state)
     struct manifest_put put = fixture_put_of("dev/a", "outer");
     struct catalog_txn txn;
 
-    (void)state;
     fixture_init(&fixture);
     begin(&fixture);
     assert_int_equal(fixture_blob(&fixture, "dev/a", "inner"), OK);
@@ -174,7 +170,7 @@ static void test_manifest_that_is_a_config(void **state)
 }
 
 /* A layer that another repository needs stays, and goes from the one that does not. */
-static void test_shared_layer(void **state)
+static void test_shared_layer(void **)
 {
     struct digest layer = digest_of_text("layer of image");
     struct catalog_fixture fixture;
@@ -182,7 +178,6 @@ static void test_shared_layer(void **state)
     struct catalog_txn txn;
     struct digest image;
 
-    (void)state;
     fixture_init(&fixture);
     begin(&fixture);
     image = fixture_image(&fixture, "dev/a", "image", "v1");
@@ -199,13 +194,12 @@ static void test_shared_layer(void **state)
 }
 
 /* HEAD said yes: from then on it is there for another grace period. */
-static void test_renewal(void **state)
+static void test_renewal(void **)
 {
     struct digest layer = digest_of_text("layer");
     struct catalog_fixture fixture;
     struct catalog_txn txn;
 
-    (void)state;
     fixture_init(&fixture);
     begin(&fixture);
     assert_int_equal(fixture_blob(&fixture, "dev/a", "layer"), OK);
@@ -241,7 +235,7 @@ static size_t drops_after(struct catalog_fixture *fixture, uint64_t time_ms)
 
 /* A push that found the old generation's files and whose entry comes after the drop is refused; the
  * next one makes a new generation. */
-static void test_generations(void **state)
+static void test_generations(void **)
 {
     struct catalog_fixture fixture;
     struct blob_record first, second;
@@ -249,7 +243,6 @@ static void test_generations(void **state)
     struct catalog_txn txn;
     uint64_t before_ms;
 
-    (void)state;
     fixture_init(&fixture);
     begin(&fixture);
     assert_int_equal(commit_as_of(&fixture, "layer", fixture.time_ms), OK);
@@ -272,11 +265,10 @@ static void test_generations(void **state)
 }
 
 /* The list of drops ends, and a claim from before what it holds is refused. */
-static void test_forgotten_drops(void **state)
+static void test_forgotten_drops(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     begin(&fixture);
     assert_int_equal(commit_as_of(&fixture, "layer", 0), OK);
@@ -291,14 +283,13 @@ static void test_forgotten_drops(void **state)
 }
 
 /* Files without a record are listed as dropped; what has one is not touched. */
-static void test_unknown(void **state)
+static void test_unknown(void **)
 {
     struct digest digests[] = {digest_of_text("left over"), digest_of_text("layer")};
     struct catalog_fixture fixture;
     struct buffer command;
     struct command_id id;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(fixture_blob(&fixture, "dev/a", "layer"), OK);
     id = fixture_id(&fixture);
@@ -327,12 +318,11 @@ static uint64_t watch_until(struct grace_watch *watch, uint64_t from_ms, uint64_
 
 /* A member that was just started vouches for nothing that was promised before; one that saw the log
  * for a grace period does, whoever led. */
-static void test_watch_of_a_start(void **state)
+static void test_watch_of_a_start(void **)
 {
     struct grace_watch watch = {};
     uint64_t begin_ms = 1000;
 
-    (void)state;
     assert_int_equal(watch_until(&watch, begin_ms, begin_ms + GRACE_MS - LOOK_MS, 0), 0);
     assert_int_equal(grace_watch_wait(&watch, begin_ms + GRACE_MS - LOOK_MS, GRACE_MS, LOG_MS),
                      LOOK_MS);
@@ -343,12 +333,11 @@ static void test_watch_of_a_start(void **state)
 
 /* The log's time jumps by a day: all grace periods end at once by it. None is taken that began less
  * than a grace period ago; then, with no jump after it, the new time holds. */
-static void test_watch_of_a_jump(void **state)
+static void test_watch_of_a_jump(void **)
 {
     struct grace_watch watch = {};
     uint64_t jump_ms = 1000 + 10 * GRACE_MS, granted_ms = jump_ms - LOOK_MS, now_ms, end_ms;
 
-    (void)state;
     assert_int_equal(watch_until(&watch, 1000, granted_ms, 0), LOG_MS + granted_ms);
     for (now_ms = jump_ms; now_ms < granted_ms + GRACE_MS; now_ms += LOOK_MS) {
         end_ms = watch_until(&watch, now_ms, now_ms, JUMP_MS);
@@ -363,12 +352,11 @@ static void test_watch_of_a_jump(void **state)
 
 /* Nothing is written for a day, and the next entry is of another time: a grace period that began in
  * the same look counts by the time from before. */
-static void test_watch_of_a_quiet_log(void **state)
+static void test_watch_of_a_quiet_log(void **)
 {
     struct grace_watch watch = {};
     uint64_t now_ms, last_ms = 1000 + 2 * GRACE_MS, end_ms = last_ms + 10 * GRACE_MS;
 
-    (void)state;
     (void)watch_until(&watch, 1000, last_ms, 0);
     for (now_ms = last_ms; now_ms < end_ms; now_ms += LOOK_MS) {
         grace_watch_poll(&watch, now_ms, LOG_MS + last_ms, LOG_MS + now_ms, GRACE_MS);
@@ -378,7 +366,7 @@ static void test_watch_of_a_quiet_log(void **state)
 }
 
 /* Grace periods that the proposer does not vouch for stay, whatever the entry's time says. */
-static void test_collect_by(void **state)
+static void test_collect_by(void **)
 {
     struct catalog_fixture fixture;
     struct collect_result result;
@@ -388,7 +376,6 @@ static void test_collect_by(void **state)
     struct command_id id;
     uint64_t end_ms;
 
-    (void)state;
     fixture_init(&fixture);
     begin(&fixture);
     assert_int_equal(fixture_blob(&fixture, "dev/a", "layer"), OK);
@@ -413,11 +400,10 @@ static void test_collect_by(void **state)
 
 /* An upload to another repository is about to finish, and has found that the content exists. So the
  * content must outlive its last link, which nobody has renewed. */
-static void test_collect__keeps_content_whose_own_grace_period_runs(void **state)
+static void test_collect__keeps_content_whose_own_grace_period_runs(void **)
 {
     static const unsigned levels[] = {LEVEL_FIRST, LEVEL_9, LEVEL_10};
 
-    (void)state;
     for (size_t i = 0; i < sizeof levels / sizeof levels[0]; i++) {
         struct catalog_fixture fixture;
         struct collect_result collected;
@@ -453,11 +439,10 @@ static uint64_t grace_end_of(struct catalog_fixture *fixture, const char *conten
 }
 
 /* A client was told that the manifest exists, and is about to push an index that lists it. */
-static void test_renewal__gives_a_manifest_a_grace_period(void **state)
+static void test_renewal__gives_a_manifest_a_grace_period(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     begin(&fixture);
     (void)fixture_image(&fixture, "dev/a", "image", NULL);
@@ -475,14 +460,13 @@ static void test_renewal__gives_a_manifest_a_grace_period(void **state)
 }
 
 /* A member that was cut off may have missed the deletion of the image. */
-static void test_renewal__is_needed_for_the_layer_of_an_image_in_an_old_view(void **state)
+static void test_renewal__is_needed_for_the_layer_of_an_image_in_an_old_view(void **)
 {
     const struct digest layer = digest_of_text("layer of image");
     struct catalog_fixture fixture;
     struct catalog_txn txn;
     uint64_t limit_ms;
 
-    (void)state;
     fixture_init(&fixture);
     begin(&fixture);
     (void)fixture_image(&fixture, "dev/a", "image", "v1");
@@ -494,14 +478,13 @@ static void test_renewal__is_needed_for_the_layer_of_an_image_in_an_old_view(voi
     fixture_end(&fixture);
 }
 
-static void test_drops__list_each_digest_once_and_can_be_read_in_pages(void **state)
+static void test_drops__list_each_digest_once_and_can_be_read_in_pages(void **)
 {
     const struct digest digests[] = {digest_of_text("one"), digest_of_text("two")};
     struct drop drop, place = {.time_ms = 0};
     struct catalog_fixture fixture;
     struct catalog_txn txn;
 
-    (void)state;
     fixture_init(&fixture);
     for (int round = 0; round < 2; round++) {
         MUST(command_drop_unknown, ADMIN, digests, 2);
@@ -523,7 +506,7 @@ static void test_drops__list_each_digest_once_and_can_be_read_in_pages(void **st
     fixture_end(&fixture);
 }
 
-static void test_commands__keep_their_limits(void **state)
+static void test_commands__keep_their_limits(void **)
 {
     static const uint64_t ten_years_ms = 3650ull * 24 * 3600 * 1000;
     const struct {
@@ -538,7 +521,6 @@ static void test_commands__keep_their_limits(void **state)
     };
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     for (size_t i = 0; i < COUNT(rows); i++) {
         EXPECT(rows[i].name, RUN(command_collection_put, ADMIN, &rows[i].setting), rows[i].error);
@@ -549,12 +531,11 @@ static void test_commands__keep_their_limits(void **state)
 }
 
 /* A negative end would wrap around, and confirm every grace period. */
-static void test_watch__confirms_nothing_before_the_log_began(void **state)
+static void test_watch__confirms_nothing_before_the_log_began(void **)
 {
     const uint64_t began_ms = 10 * GRACE_MS;
     struct grace_watch watch = {};
 
-    (void)state;
     for (uint64_t log_ms = 1; log_ms <= 2 * GRACE_MS + 1; log_ms += LOOK_MS) {
         grace_watch_poll(&watch, began_ms + log_ms, log_ms, log_ms, GRACE_MS);
     }

@@ -99,9 +99,8 @@ static const struct exit_case {
     {"the last copy", COPY_WRITE_OFF, A, A, B, false},
 };
 
-static void test_copy__may_go_only_for_copies_that_are_recorded_and_were_read(void **state)
+static void test_copy__may_go_only_for_copies_that_are_recorded_and_were_read(void **)
 {
-    (void)state;
     begin(5);
     for (size_t i = 0; i < COUNT(exit_cases); i++) {
         const struct exit_case *row = &exit_cases[i];
@@ -122,12 +121,11 @@ static void test_copy__may_go_only_for_copies_that_are_recorded_and_were_read(vo
     fixture_end(&fixture);
 }
 
-static void test_copy__of_a_former_member_neither_counts_nor_needs_a_substitute(void **state)
+static void test_copy__of_a_former_member_neither_counts_nor_needs_a_substitute(void **)
 {
     const struct copy_evidence evidence = {.holders = {2, 3}, .n_holders = 2};
     struct blob_record blob;
 
-    (void)state;
     begin(4);
     assert_int_equal(site_push(&fixture, "layer", IDS(1, 2, 3)), OK);
     blob = record();
@@ -138,9 +136,8 @@ static void test_copy__of_a_former_member_neither_counts_nor_needs_a_substitute(
     fixture_end(&fixture);
 }
 
-static void test_wanted_copies__are_fewer_for_cold_content_and_small_settings(void **state)
+static void test_wanted_copies__are_fewer_for_cold_content_and_small_settings(void **)
 {
-    (void)state;
     assert_int_equal(blob_copies(&(struct blob_record){.store = STORE_BUCKET}, 3), 3);
     assert_int_equal(
         blob_copies(&(struct blob_record){.store = STORE_BUCKET, .has_object = true}, 3), 0);
@@ -163,11 +160,10 @@ static void begin_with_two_releases(uint64_t *between_ms)
     assert_int_equal(record().n_holders, 3);
 }
 
-static void test_claim__is_void_if_its_own_member_released_the_copy_later(void **state)
+static void test_claim__is_void_if_its_own_member_released_the_copy_later(void **)
 {
     uint64_t between_ms;
 
-    (void)state;
     begin_with_two_releases(&between_ms);
     MUST(command_blob_holders, rank[4], &layer, 1, true, between_ms);
     assert_false(holds(rank[4]));
@@ -178,11 +174,10 @@ static void test_claim__is_void_if_its_own_member_released_the_copy_later(void *
     fixture_end(&fixture);
 }
 
-static void test_claim__stays_void_when_another_member_that_released_leaves(void **state)
+static void test_claim__stays_void_when_another_member_that_released_leaves(void **)
 {
     uint64_t between_ms;
 
-    (void)state;
     begin_with_two_releases(&between_ms);
     assert_int_equal(site_remove_member(&fixture, rank[3]), OK);
     MUST(command_blob_holders, rank[4], &layer, 1, true, between_ms);
@@ -190,14 +185,13 @@ static void test_claim__stays_void_when_another_member_that_released_leaves(void
     fixture_end(&fixture);
 }
 
-static void test_claim__records_no_former_member_wherever_it_is_listed(void **state)
+static void test_claim__records_no_former_member_wherever_it_is_listed(void **)
 {
     static const struct {
         const char *name;
         uint64_t holders[3];
     } rows[] = {{"first", {4, 1, 2}}, {"last", {1, 2, 4}}};
 
-    (void)state;
     begin(4);
     assert_int_equal(site_remove_member(&fixture, 4), OK);
     for (size_t i = 0; i < COUNT(rows); i++) {
@@ -209,13 +203,12 @@ static void test_claim__records_no_former_member_wherever_it_is_listed(void **st
     fixture_end(&fixture);
 }
 
-static void test_holders__never_exceed_their_limit(void **state)
+static void test_holders__never_exceed_their_limit(void **)
 {
     struct buffer packed = fixture_command();
     uint64_t ids[HOLDERS_MAX + 1];
     struct unpacker in;
 
-    (void)state;
     begin(1);
     pack_array(&packed, HOLDERS_MAX + 1);
     for (size_t i = 0; i <= HOLDERS_MAX; i++) {
@@ -238,7 +231,7 @@ static void note_proof(const struct command_context *context, const void *member
 }
 
 /* Only one member has proved its copy, and then the list of holders changes. */
-static void test_proof__stays_with_the_member_that_gave_it(void **state)
+static void test_proof__stays_with_the_member_that_gave_it(void **)
 {
     static const struct {
         const char *name;
@@ -254,7 +247,6 @@ static void test_proof__stays_with_the_member_that_gave_it(void **state)
         {"a member without a copy proves, and gets one", 5, 5, true, 0},
     };
 
-    (void)state;
     begin(5);
     for (size_t i = 0; i < COUNT(rows); i++) {
         layer = digest_of_text(rows[i].name);
@@ -268,11 +260,10 @@ static void test_proof__stays_with_the_member_that_gave_it(void **state)
     fixture_end(&fixture);
 }
 
-static void test_report__changes_the_groups_only_if_it_is_news(void **state)
+static void test_report__changes_the_groups_only_if_it_is_news(void **)
 {
     uint64_t stamp;
 
-    (void)state;
     begin(3);
     assert_int_equal(site_push(&fixture, "layer", IDS(1, 2)), OK);
     stamp = catalog_replication_stamp(fixture.catalog);
@@ -286,7 +277,7 @@ static void test_report__changes_the_groups_only_if_it_is_news(void **state)
 
 /* --- counts ----------------------------------------------------------------------------------- */
 
-static void test_count__tells_missing_copies_from_misplaced_ones(void **state)
+static void test_count__tells_missing_copies_from_misplaced_ones(void **)
 {
     static const struct {
         const char *name;
@@ -299,7 +290,6 @@ static void test_count__tells_missing_copies_from_misplaced_ones(void **state)
         {"too many", A | B | C | D, 0, 1},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct replication_count count;
         uint64_t holders[HOLDERS_MAX];
@@ -328,9 +318,8 @@ static size_t count_owed(uint64_t member, const uint64_t *away, size_t n_away)
     return n;
 }
 
-static void test_repair__is_owed_only_while_a_member_with_a_copy_is_there(void **state)
+static void test_repair__is_owed_only_while_a_member_with_a_copy_is_there(void **)
 {
-    (void)state;
     begin(4);
     assert_int_equal(site_push(&fixture, "layer", IDS(1, 2, 9)), OK); /* 9 is no member. */
     assert_int_equal(READ(count_owed(3, IDS(1))), 1);
@@ -345,13 +334,12 @@ static void push_unfiled(void)
     MUST(command_blob_commit_content, ADMIN, text_of("dev/a"), &layer, SITE_SLOT, text_of("layer"));
 }
 
-static void test_unfiled_content__is_listed_and_left_out_of_the_repair(void **state)
+static void test_unfiled_content__is_listed_and_left_out_of_the_repair(void **)
 {
     struct member_share share;
     struct digest digest;
     size_t n = 0;
 
-    (void)state;
     begin(3);
     push_unfiled();
     site_hold(&fixture, 1, &layer, true);
@@ -414,7 +402,7 @@ static struct site_content standby_content(void)
     return content;
 }
 
-static void test_site__lacks_what_exists_only_elsewhere(void **state)
+static void test_site__lacks_what_exists_only_elsewhere(void **)
 {
     static const struct {
         struct situation content;
@@ -429,7 +417,6 @@ static void test_site__lacks_what_exists_only_elsewhere(void **state)
         {{"lost everywhere", {9}}, 0, 0, 0},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         const char *name = rows[i].content.name;
 
@@ -442,11 +429,10 @@ static void test_site__lacks_what_exists_only_elsewhere(void **state)
     }
 }
 
-static void test_proof__counts_while_it_is_recent_and_from_the_active_site(void **state)
+static void test_proof__counts_while_it_is_recent_and_from_the_active_site(void **)
 {
     uint64_t proven_ms;
 
-    (void)state;
     begin_with_two_sites();
     assert_int_equal(site_push(&fixture, "layer", IDS(1, 2, 3)), OK);
     content_run(&fixture, note_proof, &(uint64_t){2});
@@ -459,11 +445,10 @@ static void test_proof__counts_while_it_is_recent_and_from_the_active_site(void 
     fixture_end(&fixture);
 }
 
-static void test_site__reports_the_oldest_missing_content_in_any_slot(void **state)
+static void test_site__reports_the_oldest_missing_content_in_any_slot(void **)
 {
     uint64_t oldest_ms;
 
-    (void)state;
     begin_with_two_sites();
     content_run(&fixture, add_content, &(struct situation){"oldest", {1, 2}, .slot = 2});
     oldest_ms = fixture.time_ms;
@@ -486,12 +471,11 @@ static uint64_t count_new_holders(const struct placement *present, const struct 
     return n;
 }
 
-static void test_movement__counts_the_copies_that_members_would_have_to_fetch(void **state)
+static void test_movement__counts_the_copies_that_members_would_have_to_fetch(void **)
 {
     struct placement present, future;
     uint64_t expected = 0;
 
-    (void)state;
     begin(5);
     catalog_read(fixture.catalog, &txn);
     catalog_placement(&txn, &present);
@@ -560,7 +544,7 @@ static void flip_first(enum table table)
     catalog_read_end(&txn);
 }
 
-static void test_damage__stops_the_node_before_it_counts_or_serves_a_wrong_copy(void **state)
+static void test_damage__stops_the_node_before_it_counts_or_serves_a_wrong_copy(void **)
 {
     static const struct {
         const char *name;
@@ -569,7 +553,6 @@ static void test_damage__stops_the_node_before_it_counts_or_serves_a_wrong_copy(
     } rows[] = {{"a group", TABLE_HOLDER_SETS, read_groups},
                 {"unfiled content", TABLE_UNFILED, read_unfiled}};
 
-    (void)state;
     begin(3);
     push_unfiled();
     site_hold(&fixture, 1, &layer, true);

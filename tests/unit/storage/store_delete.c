@@ -18,7 +18,7 @@
 
 #define REPOSITORY "dev/shop/web"
 
-static void test_delete__of_a_tag_on_condition(void **state)
+static void test_delete__of_a_tag_on_condition(void **)
 {
     const struct digest other = digest_of_text("other");
     struct digest one, seen;
@@ -26,7 +26,6 @@ static void test_delete__of_a_tag_on_condition(void **state)
     const enum error wanted[] = {ERROR_CONFLICT, OK, ERROR_MANIFEST_UNKNOWN};
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     one = fixture_image(&fixture, REPOSITORY, "one", "v1");
     for (size_t i = 0; i < 3; i++) {
@@ -41,14 +40,13 @@ static void test_delete__of_a_tag_on_condition(void **state)
     fixture_end(&fixture);
 }
 
-static void test_delete__manifest_goes_with_all_its_tags(void **state)
+static void test_delete__manifest_goes_with_all_its_tags(void **)
 {
     struct catalog_fixture fixture;
     struct manifest_put put = fixture_put_of(REPOSITORY, "one");
     struct bytes tags[] = {text_of("v1"), text_of("v2"), text_of("v3")};
     struct digest digest, at;
 
-    (void)state;
     fixture_init(&fixture);
     put.tags = tags;
     put.n_tags = 3;
@@ -80,7 +78,7 @@ static size_t tags_there(struct catalog_fixture *fixture)
     return n;
 }
 
-static void test_delete__very_many_tags_take_several_commands(void **state)
+static void test_delete__very_many_tags_take_several_commands(void **)
 {
     struct catalog_fixture fixture;
     struct manifest_put put = fixture_put_of(REPOSITORY, "one");
@@ -88,7 +86,6 @@ static void test_delete__very_many_tags_take_several_commands(void **state)
     struct bytes tags[MANIFEST_DELETE_TAGS];
     size_t n, i;
 
-    (void)state;
     fixture_init(&fixture);
     put.tags = tags;
     for (n = 0; n < 3; n++) {
@@ -134,13 +131,12 @@ static uint64_t untagged_ms(struct catalog_fixture *fixture, const struct digest
     return since_ms;
 }
 
-static void test_delete__of_an_untagged_image_fails_once_it_has_a_tag(void **state)
+static void test_delete__of_an_untagged_image_fails_once_it_has_a_tag(void **)
 {
     struct catalog_fixture fixture;
     struct digest one, two;
     uint64_t since_ms;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_9);
     one = fixture_image(&fixture, REPOSITORY, "one", NULL);
@@ -154,7 +150,7 @@ static void test_delete__of_an_untagged_image_fails_once_it_has_a_tag(void **sta
     fixture_end(&fixture);
 }
 
-static void test_delete__weighs_what_the_manifest_did(void **state)
+static void test_delete__weighs_what_the_manifest_did(void **)
 {
     struct catalog_fixture fixture;
     struct manifest_put put = fixture_put_of(REPOSITORY, "one");
@@ -163,7 +159,6 @@ static void test_delete__weighs_what_the_manifest_did(void **state)
     struct command_id id;
     size_t i;
 
-    (void)state;
     fixture_init(&fixture);
     for (i = 0; i < REFERENCES_MAX; i++) {
         references[i] = (struct reference){
@@ -185,13 +180,12 @@ static void test_delete__weighs_what_the_manifest_did(void **state)
     fixture_end(&fixture);
 }
 
-static void test_delete__blob_of_a_live_manifest_stays(void **state)
+static void test_delete__blob_of_a_live_manifest_stays(void **)
 {
     struct catalog_fixture fixture;
     struct digest one, layer = digest_of_text("layer of one");
     struct catalog_txn txn;
 
-    (void)state;
     fixture_init(&fixture);
     one = fixture_image(&fixture, REPOSITORY, "one", NULL);
     assert_int_equal(fixture_unlink(&fixture, REPOSITORY, "layer of one"), ERROR_DENIED);
@@ -220,14 +214,13 @@ static enum error exists(struct catalog_fixture *fixture, const char *repository
 
 /* Members of older levels delete the image of an index, and keep an empty repository: results
  * are part of the state, so that this one must do the same with them. */
-static void test_delete__by_level(void **state)
+static void test_delete__by_level(void **)
 {
     struct catalog_fixture fixture;
     struct reference child = {.kind = REFERENCE_MANIFEST};
     struct manifest_put index = fixture_put_of(REPOSITORY, "index");
     unsigned level;
 
-    (void)state;
     for (level = LEVEL_FIRST; level <= LEVEL_3; level++) {
         bool is_old = level < LEVEL_3;
 

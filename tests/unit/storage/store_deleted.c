@@ -47,12 +47,11 @@ static size_t count_deleted(struct catalog_fixture *fixture)
 
 /* --- undeletion ------------------------------------------------------------------------------- */
 
-static void test_undelete__a_tag(void **state)
+static void test_undelete__a_tag(void **)
 {
     struct catalog_fixture fixture;
     struct digest image, now;
 
-    (void)state;
     begin(&fixture);
     image = fixture_image(&fixture, WEB, "image", "1.0");
     assert_int_equal(delete_tag(&fixture, WEB, "1.0"), OK);
@@ -66,14 +65,13 @@ static void test_undelete__a_tag(void **state)
     fixture_end(&fixture);
 }
 
-static void test_undelete__an_image_with_its_tags(void **state)
+static void test_undelete__an_image_with_its_tags(void **)
 {
     struct catalog_fixture fixture;
     struct manifest_record back;
     struct catalog_txn txn;
     struct digest image, latest;
 
-    (void)state;
     begin(&fixture);
     image = fixture_image(&fixture, WEB, "image", "1.0");
     fixture_image(&fixture, WEB, "image", "latest");
@@ -94,12 +92,11 @@ static void test_undelete__an_image_with_its_tags(void **state)
 }
 
 /* Also when the repository's links to its layers are gone: another one still has them. */
-static void test_undelete__as_long_as_anybody_has_the_content(void **state)
+static void test_undelete__as_long_as_anybody_has_the_content(void **)
 {
     struct catalog_fixture fixture;
     struct digest image;
 
-    (void)state;
     begin(&fixture);
     image = fixture_image(&fixture, WEB, "image", "1.0");
     fixture_image(&fixture, OTHER, "image", "1.0");
@@ -122,12 +119,11 @@ static void test_undelete__as_long_as_anybody_has_the_content(void **state)
 }
 
 /* Or it would be a way to read what one may not. */
-static void test_undelete__only_where_it_was(void **state)
+static void test_undelete__only_where_it_was(void **)
 {
     struct catalog_fixture fixture;
     struct digest image;
 
-    (void)state;
     begin(&fixture);
     image = fixture_image(&fixture, WEB, "image", "1.0");
     fixture_image(&fixture, OTHER, "another", "1.0");
@@ -138,7 +134,7 @@ static void test_undelete__only_where_it_was(void **state)
     fixture_end(&fixture);
 }
 
-static void test_undelete__an_index_with_its_platforms(void **state)
+static void test_undelete__an_index_with_its_platforms(void **)
 {
     struct catalog_fixture fixture;
     struct reference child;
@@ -146,7 +142,6 @@ static void test_undelete__an_index_with_its_platforms(void **state)
     struct manifest_put put;
     struct digest image;
 
-    (void)state;
     begin(&fixture);
     image = fixture_image(&fixture, WEB, "image", NULL);
     child = (struct reference){
@@ -167,7 +162,7 @@ static void test_undelete__an_index_with_its_platforms(void **state)
 }
 
 /* It comes back as it was: what the repository never had, it does not get in this way. */
-static void test_undelete__a_sparse_index(void **state)
+static void test_undelete__a_sparse_index(void **)
 {
     struct bytes tag = text_of("all");
     struct reference references[2];
@@ -176,7 +171,6 @@ static void test_undelete__a_sparse_index(void **state)
     struct manifest_put put;
     struct digest image;
 
-    (void)state;
     begin(&fixture);
     image = fixture_image(&fixture, WEB, "image", NULL);
     assert_int_equal(fixture_blob(&fixture, OTHER, "somebody else's"), OK);
@@ -216,12 +210,11 @@ static void test_undelete__a_sparse_index(void **state)
 
 /* --- ends of tags ----------------------------------------------------------------------------- */
 
-static void test_end__belongs_to_the_tag_and_its_image(void **state)
+static void test_end__belongs_to_the_tag_and_its_image(void **)
 {
     struct digest nothing = digest_of_text("nothing"), image;
     struct catalog_fixture fixture;
 
-    (void)state;
     begin(&fixture);
     image = fixture_image(&fixture, WEB, "image", "pr-1");
     assert_int_equal(expire_tag(&fixture, WEB, "pr-2", NULL, 1000), ERROR_MANIFEST_UNKNOWN);
@@ -238,14 +231,13 @@ static void test_end__belongs_to_the_tag_and_its_image(void **state)
     fixture_end(&fixture);
 }
 
-static void test_end__is_lifted_by_a_lease(void **state)
+static void test_end__is_lifted_by_a_lease(void **)
 {
     struct lease lease = {.repository = text_of(WEB), .holder = text_of("cluster/eu")};
     struct catalog_fixture fixture;
     struct buffer command;
     struct command_id id;
 
-    (void)state;
     begin(&fixture);
     lease.digest = fixture_image(&fixture, WEB, "image", "pr-1");
     fixture_image(&fixture, WEB, "other", "pr-2");
@@ -262,7 +254,7 @@ static void test_end__is_lifted_by_a_lease(void **state)
 
 /* --- renaming --------------------------------------------------------------------------------- */
 
-static void test_rename__what_was_deleted_and_what_ends_come_along(void **state)
+static void test_rename__what_was_deleted_and_what_ends_come_along(void **)
 {
     struct catalog_fixture fixture;
     struct buffer command;
@@ -270,7 +262,6 @@ static void test_rename__what_was_deleted_and_what_ends_come_along(void **state)
     struct digest image;
     uint64_t until_ms;
 
-    (void)state;
     begin(&fixture);
     image = fixture_image(&fixture, WEB, "image", "1.0");
     fixture_image(&fixture, WEB, "preview", "pr-1");
@@ -292,14 +283,13 @@ static void test_rename__what_was_deleted_and_what_ends_come_along(void **state)
 }
 
 /* Each digest is in two repositories, so the place to resume needs both parts. */
-static void test_deleted__a_list_resumes_after_any_entry(void **state)
+static void test_deleted__a_list_resumes_after_any_entry(void **)
 {
     struct deleted_manifest all[4], deleted;
     struct catalog_fixture fixture;
     struct catalog_txn txn;
     size_t n = 0;
 
-    (void)state;
     begin(&fixture);
     for (size_t i = 0; i < 4; i++) {
         const char *repository = i % 2 == 0 ? WEB : OTHER;

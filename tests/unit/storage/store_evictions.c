@@ -54,14 +54,13 @@ static void lease(struct catalog_fixture *fixture, const struct digest *digest)
     assert_int_equal(fixture_apply(fixture, &command), OK);
 }
 
-static void test_evict__takes_what_was_not_pulled_for_longest(void **state)
+static void test_evict__takes_what_was_not_pulled_for_longest(void **)
 {
     struct eviction_goal goal = {.bytes = 1, .now_ms = 1};
     struct catalog_fixture fixture;
     struct evict_result result;
     struct digest one, two, three;
 
-    (void)state;
     remote_fixture_init(&fixture);
     one = cache_one(&fixture, WEB, "one", "1");
     two = cache_one(&fixture, WEB, "two", "2");
@@ -83,7 +82,7 @@ static void test_evict__takes_what_was_not_pulled_for_longest(void **state)
 }
 
 /* Content that no other repository has leaves the disks at once. */
-static void test_evict__drops_only_what_nobody_else_has(void **state)
+static void test_evict__drops_only_what_nobody_else_has(void **)
 {
     const struct eviction_goal all = {.before_ms = UINT64_MAX, .now_ms = 1};
     const struct digest own = digest_of_text("layer of one"), shared = digest_of_text("base");
@@ -93,7 +92,6 @@ static void test_evict__drops_only_what_nobody_else_has(void **state)
     struct blob_record blob;
     struct catalog_txn txn;
 
-    (void)state;
     remote_fixture_init(&fixture);
     (void)cache_one(&fixture, WEB, "one", "1");
     assert_int_equal(cache_parts(&fixture, WEB, &parts), OK);
@@ -110,7 +108,7 @@ static void test_evict__drops_only_what_nobody_else_has(void **state)
 }
 
 /* The next pull of a tag that went would bring what it names upstream by then. */
-static void test_evict__spares_tags_of_a_frozen_remote(void **state)
+static void test_evict__spares_tags_of_a_frozen_remote(void **)
 {
     const struct eviction_goal all = {.before_ms = UINT64_MAX, .now_ms = 1};
     struct catalog_fixture fixture;
@@ -118,7 +116,6 @@ static void test_evict__spares_tags_of_a_frozen_remote(void **state)
     struct command_id id;
     struct digest one;
 
-    (void)state;
     remote_fixture_init(&fixture);
     one = cache_one(&fixture, WEB, "one", "1");
     command = fixture_command();
@@ -131,7 +128,7 @@ static void test_evict__spares_tags_of_a_frozen_remote(void **state)
 }
 
 /* An index goes with its platforms and signatures; a platform that another index names stays. */
-static void test_evict__an_image_goes_as_a_whole(void **state)
+static void test_evict__an_image_goes_as_a_whole(void **)
 {
     const struct cached_parts parts[] = {
         {.manifest = "amd64", .layers = {"a"}, .here = {"a"}},
@@ -146,7 +143,6 @@ static void test_evict__an_image_goes_as_a_whole(void **state)
     char tag[DIGEST_TEXT_MAX + 8], digest[DIGEST_TEXT_MAX];
     struct evict_result result;
 
-    (void)state;
     remote_fixture_init(&fixture);
     for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
         assert_int_equal(cache_parts(&fixture, WEB, &parts[i]), OK);
@@ -165,7 +161,7 @@ static void test_evict__an_image_goes_as_a_whole(void **state)
     fixture_end(&fixture);
 }
 
-static void test_evict__skips_what_is_in_use(void **state)
+static void test_evict__skips_what_is_in_use(void **)
 {
     struct eviction chosen = {.name_size = strlen(WEB)};
     const struct eviction_goal all = {.before_ms = UINT64_MAX, .now_ms = 1};
@@ -175,7 +171,6 @@ static void test_evict__skips_what_is_in_use(void **state)
     struct buffer command;
     struct command_id id;
 
-    (void)state;
     remote_fixture_init(&fixture);
     run = cache_one(&fixture, WEB, "run", "1");
     pulled = cache_one(&fixture, WEB, "pulled", "2");
@@ -209,12 +204,11 @@ static uint64_t intervals_n(struct catalog_fixture *fixture)
 }
 
 /* What a tag named stays known for a while after the image left. */
-static void test_evict__history_goes_later(void **state)
+static void test_evict__history_goes_later(void **)
 {
     const struct eviction_goal goal = {.bytes = 1, .now_ms = 1};
     struct catalog_fixture fixture;
 
-    (void)state;
     remote_fixture_init(&fixture);
     fixture.time_ms += HISTORY_KEPT_MS;
     (void)cache_one(&fixture, WEB, "one", "1");
@@ -230,14 +224,13 @@ static void test_evict__history_goes_later(void **state)
     fixture_end(&fixture);
 }
 
-static void test_evict__touches_no_other_repository(void **state)
+static void test_evict__touches_no_other_repository(void **)
 {
     struct eviction chosen = {.name_size = strlen("dev/web"), .pulled_ms = UINT64_MAX};
     struct catalog_fixture fixture;
     struct buffer command;
     struct command_id id;
 
-    (void)state;
     remote_fixture_init(&fixture);
     chosen.digest = fixture_image(&fixture, "dev/web", "mine", "1");
     memcpy(chosen.name, "dev/web", strlen("dev/web"));
@@ -262,14 +255,13 @@ static uint64_t last_pull(struct catalog_fixture *fixture, const char *repositor
     return time_ms;
 }
 
-static void test_pulls__are_known_of_all_images(void **state)
+static void test_pulls__are_known_of_all_images(void **)
 {
     struct catalog_fixture fixture;
     struct catalog_txn txn;
     struct digest image, none = digest_of_text("none");
     uint64_t time_ms;
 
-    (void)state;
     remote_fixture_init(&fixture);
     image = fixture_image(&fixture, "dev/web", "mine", "1");
     assert_int_equal(last_pull(&fixture, "dev/web", &image), 0);
@@ -296,7 +288,7 @@ static void set_quota(struct catalog_fixture *fixture, const char *glob, uint64_
     assert_int_equal(fixture_apply(fixture, &command), OK);
 }
 
-static void test_quota__a_remote_evicts(void **state)
+static void test_quota__a_remote_evicts(void **)
 {
     const struct cached_parts large = {.manifest = "large",
                                        .layers = {"more than the quota has room for"},
@@ -304,7 +296,6 @@ static void test_quota__a_remote_evicts(void **state)
     struct catalog_fixture fixture;
     struct digest one, two, three;
 
-    (void)state;
     remote_fixture_init(&fixture);
     set_quota(&fixture, "hub/**", 32);
     one = cache_one(&fixture, WEB, "one", "1"); /* 15 bytes each. */
@@ -320,7 +311,7 @@ static void test_quota__a_remote_evicts(void **state)
 }
 
 /* A push finds room under a quota that it shares with a remote. */
-static void test_quota__a_cache_costs_no_push_its_place(void **state)
+static void test_quota__a_cache_costs_no_push_its_place(void **)
 {
     const struct digest new = digest_of_text("something new");
     struct catalog_fixture fixture;
@@ -328,7 +319,6 @@ static void test_quota__a_cache_costs_no_push_its_place(void **state)
     struct reason why;
     struct digest one;
 
-    (void)state;
     remote_fixture_init(&fixture);
     set_quota(&fixture, "**", 40);
     one = cache_one(&fixture, WEB, "one", "1");
@@ -354,12 +344,11 @@ static void fill_with_small_images(struct catalog_fixture *fixture)
 }
 
 /* One command evicts so many images at most; the next one goes on from there. */
-static void test_quota__makes_room_in_steps(void **state)
+static void test_quota__makes_room_in_steps(void **)
 {
     struct catalog_fixture fixture;
     struct evict_result result;
 
-    (void)state;
     remote_fixture_init(&fixture);
     fill_with_small_images(&fixture);
     set_quota(&fixture, "**", 40);
@@ -385,7 +374,7 @@ static enum error room_for(struct catalog_fixture *fixture, uint64_t size)
     return error;
 }
 
-static void test_quota__what_stays_is_no_room(void **state)
+static void test_quota__what_stays_is_no_room(void **)
 {
     const struct cached_parts parts[] = {
         {.manifest = "one", .layers = {"base"}, .here = {"base"}},
@@ -398,7 +387,6 @@ static void test_quota__what_stays_is_no_room(void **state)
     struct buffer command;
     struct command_id id;
 
-    (void)state;
     remote_fixture_init(&fixture);
     set_quota(&fixture, "**", 40);
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
@@ -418,11 +406,10 @@ static void test_quota__what_stays_is_no_room(void **state)
 }
 
 /* Older levels evicted all they could, step by step, and then refused. */
-static void test_quota__a_push_that_never_fits_evicts_nothing(void **state)
+static void test_quota__a_push_that_never_fits_evicts_nothing(void **)
 {
     const struct digest first = digest_of_text("image 0");
 
-    (void)state;
     for (unsigned level = LEVEL_7 - 1; level <= LEVEL_7; level++) {
         bool is_old = level < LEVEL_7;
         struct catalog_fixture fixture;
@@ -442,13 +429,12 @@ static void test_quota__a_push_that_never_fits_evicts_nothing(void **state)
     }
 }
 
-static void test_quota__nor_does_one_that_another_quota_refuses(void **state)
+static void test_quota__nor_does_one_that_another_quota_refuses(void **)
 {
     const struct manifest_put put = fixture_put_of("dev/web", "mine");
     const struct digest first = digest_of_text("image 0");
     struct catalog_fixture fixture;
 
-    (void)state;
     remote_fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_7);
     fill_with_small_images(&fixture);

@@ -172,9 +172,8 @@ static const struct history {
     {"id^.s", 10},
 };
 
-static void test_grace__ends_as_its_history_says(void **state)
+static void test_grace__ends_as_its_history_says(void **)
 {
-    (void)state;
     for (size_t i = 0; i < sizeof histories / sizeof histories[0]; i++) {
         struct catalog_fixture fixture;
         unsigned minutes;
@@ -192,11 +191,10 @@ static void test_grace__ends_as_its_history_says(void **state)
     }
 }
 
-static void test_release__needs_its_level(void **state)
+static void test_release__needs_its_level(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_9);
     assert_int_equal(release_as_of(&fixture, 0), ERROR_UNSUPPORTED);
@@ -215,12 +213,11 @@ static uint64_t last_stamp(struct catalog_fixture *fixture)
 }
 
 /* The members were asked before that deletion, so their answers say nothing about it. */
-static void test_release__spares_a_deletion_after_its_stamp(void **state)
+static void test_release__spares_a_deletion_after_its_stamp(void **)
 {
     struct catalog_fixture fixture;
     uint64_t asked_ms;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(take_step(&fixture, '^'), OK);
     assert_int_equal(take_step(&fixture, 'i'), OK);

@@ -101,13 +101,12 @@ static struct replication_count counts(struct catalog_fixture *fixture, unsigned
     return count;
 }
 
-static void test_blob__mount_needs_a_source(void **state)
+static void test_blob__mount_needs_a_source(void **)
 {
     struct catalog_fixture fixture;
     struct digest digest = digest_of_text("x");
     struct catalog_txn txn;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(fixture_blob(&fixture, "dev/a", "x"), OK);
     assert_int_equal(mount(&fixture, "dev/b", "dev/c", "x"), ERROR_BLOB_UNKNOWN);
@@ -126,14 +125,13 @@ static void test_blob__mount_needs_a_source(void **state)
     fixture_end(&fixture);
 }
 
-static void test_blob__another_size_is_refused(void **state)
+static void test_blob__another_size_is_refused(void **)
 {
     struct catalog_fixture fixture;
     struct buffer command = fixture_command();
     struct digest digest = digest_of_text("x");
     struct command_id id;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(fixture_blob(&fixture, "dev/a", "x"), OK);
     id = fixture_id(&fixture);
@@ -142,12 +140,11 @@ static void test_blob__another_size_is_refused(void **state)
     fixture_end(&fixture);
 }
 
-static void test_mount__needs_copies_as_a_push_does(void **state)
+static void test_mount__needs_copies_as_a_push_does(void **)
 {
     struct catalog_fixture fixture;
     struct digest digest = digest_of_text("x");
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(fixture_blob(&fixture, "dev/a", "x"), OK);
     assert_int_equal(add_member(&fixture, 1, "node-1"), OK);
@@ -161,7 +158,7 @@ static void test_mount__needs_copies_as_a_push_does(void **state)
     fixture_end(&fixture);
 }
 
-static void test_holders__merge_and_index(void **state)
+static void test_holders__merge_and_index(void **)
 {
     struct catalog_fixture fixture;
     struct digest digests[] = {digest_of_text("x"), digest_of_text("y"), digest_of_text("none")};
@@ -169,7 +166,6 @@ static void test_holders__merge_and_index(void **state)
     struct blob_record blob;
     struct catalog_txn txn;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(add_member(&fixture, 1, "node-1"), OK);
     assert_int_equal(add_member(&fixture, 2, "node-2"), OK);
@@ -208,7 +204,7 @@ static void test_holders__merge_and_index(void **state)
 }
 
 /* Whoever made the copies may not have heard who is in the cluster, or who let a copy go. */
-static void test_blob__a_push_needs_copies_of_members(void **state)
+static void test_blob__a_push_needs_copies_of_members(void **)
 {
     static const struct {
         uint64_t holders[2];
@@ -224,7 +220,6 @@ static void test_blob__a_push_needs_copies_of_members(void **state)
     struct digest digest = digest_of_text("x");
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(add_member(&fixture, 1, "node-1"), OK);
     assert_int_equal(add_member(&fixture, 2, "node-2"), OK);
@@ -243,7 +238,7 @@ static void test_blob__a_push_needs_copies_of_members(void **state)
 }
 
 /* A node that comes back with an empty disk has a new id under its old name. */
-static void test_holders__replaced_member_does_not_count(void **state)
+static void test_holders__replaced_member_does_not_count(void **)
 {
     struct catalog_fixture fixture;
     struct digest digest = digest_of_text("x");
@@ -251,7 +246,6 @@ static void test_holders__replaced_member_does_not_count(void **state)
     struct blob_record blob;
     struct catalog_txn txn;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(add_member(&fixture, 1, "node-1"), OK);
     assert_int_equal(add_member(&fixture, 2, "node-2"), OK);
@@ -280,7 +274,7 @@ static void test_holders__replaced_member_does_not_count(void **state)
     fixture_end(&fixture);
 }
 
-static void test_missing__goes_on_where_it_stopped(void **state)
+static void test_missing__goes_on_where_it_stopped(void **)
 {
     struct catalog_fixture fixture;
     struct table_key cursor = {.size = 0};
@@ -288,7 +282,6 @@ static void test_missing__goes_on_where_it_stopped(void **state)
     size_t i, before, seen = 0;
     struct digest due;
 
-    (void)state;
     fixture_init(&fixture);
     for (i = 1; i <= 6; i++) {
         char name[16];
@@ -333,12 +326,11 @@ static struct member_share share_of(struct catalog_fixture *fixture, uint64_t no
 
 /* What a node lacks is counted in blobs and bytes, without a look at each of them; content that
  * nobody holds any more is lost, not lacking. */
-static void test_holders__lacking_blobs_and_bytes(void **state)
+static void test_holders__lacking_blobs_and_bytes(void **)
 {
     struct catalog_fixture fixture;
     struct digest digests[2];
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(add_member(&fixture, 1, "node-1"), OK);
     assert_int_equal(add_member(&fixture, 2, "node-2"), OK);
@@ -363,13 +355,12 @@ static void test_holders__lacking_blobs_and_bytes(void **state)
 }
 
 /* How many blobs a member's removal would leave with too few copies. */
-static void test_holders__who_depends_on_a_member(void **state)
+static void test_holders__who_depends_on_a_member(void **)
 {
     struct catalog_fixture fixture;
     struct digest digest = digest_of_text("x");
     struct catalog_txn txn;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(add_member(&fixture, 1, "node-1"), OK);
     assert_int_equal(add_member(&fixture, 2, "node-2"), OK);
@@ -386,14 +377,13 @@ static void test_holders__who_depends_on_a_member(void **state)
 }
 
 /* Content that is to have two copies never has two others: that keeps nobody here for ever. */
-static void test_holders__few_copies_depend_on_fewer_others(void **state)
+static void test_holders__few_copies_depend_on_fewer_others(void **)
 {
     static const struct replication_setting two = {2, 2}, one = {1, 1};
     struct digest digest = digest_of_text("two");
     struct catalog_fixture fixture;
     struct catalog_txn txn;
 
-    (void)state;
     fixture_init(&fixture);
     for (uint64_t id = 1; id <= 4; id++) {
         char name[16];

@@ -27,7 +27,7 @@ static void seal(struct buffer *text, const char *lines)
 }
 
 /* These texts stand for what released nodes send, so they must not change with the writer. */
-static void test_inventory__is_understood_completely_or_refused(void **state)
+static void test_inventory__is_understood_completely_or_refused(void **)
 {
     static const struct {
         const char *lines;
@@ -44,7 +44,6 @@ static void test_inventory__is_understood_completely_or_refused(void **state)
         {HEAD("1", "") "blake3:" HEX " 7 -\n" DIGEST " 7 -\n", ERROR_UNSUPPORTED},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct inventory_item item = {.size = 0};
         struct inventory_head head;
@@ -64,14 +63,13 @@ static void test_inventory__is_understood_completely_or_refused(void **state)
     }
 }
 
-static void test_inventory__is_refused_if_cut_or_changed(void **state)
+static void test_inventory__is_refused_if_cut_or_changed(void **)
 {
     struct inventory_item item;
     struct inventory_head head;
     struct buffer text;
     struct reason why;
 
-    (void)state;
     seal(&text, HEAD("1", "") DIGEST " 7 -\n" DIGEST " 8 -\n");
     for (size_t i = 0; i + 1 < text.size; i++) {
         assert_int_equal(inventory_read(bytes_of(text.data, i), &head, keep_item, &item, &why),

@@ -16,9 +16,8 @@ static struct catalog_fixture fixture;
 static struct digest images[3];
 static const char *repository;
 
-static int setup(void **state)
+static int setup(void **)
 {
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_9);
     repository = "dev/a";
@@ -28,9 +27,8 @@ static int setup(void **state)
     return 0;
 }
 
-static int teardown(void **state)
+static int teardown(void **)
 {
-    (void)state;
     fixture_end(&fixture);
     return 0;
 }
@@ -125,9 +123,8 @@ static size_t silent(void)
     return n;
 }
 
-static void test_sync__only_a_complete_one_ends_a_lease(void **state)
+static void test_sync__only_a_complete_one_ends_a_lease(void **)
 {
-    (void)state;
     sync_all("job", A | B);
     put_by_hand(2, fixture.time_ms + 7 * DAY_MS);
     fixture.time_ms += 2 * DAY_MS;
@@ -146,11 +143,10 @@ static void test_sync__only_a_complete_one_ends_a_lease(void **state)
     assert_int_equal(silent(), 0);
 }
 
-static void test_sync__ends_nothing_before_its_time(void **state)
+static void test_sync__ends_nothing_before_its_time(void **)
 {
     uint64_t started_ms;
 
-    (void)state;
     sync_all("job", A | B);
     fixture.time_ms += FOR_MS - HOUR_MS;
     assert_int_equal(finish("job", HOLDER, UINT64_MAX), OK);
@@ -163,9 +159,8 @@ static void test_sync__ends_nothing_before_its_time(void **state)
     assert_int_equal(live(), A | B);
 }
 
-static void test_sync__counts_from_a_corrected_clock(void **state)
+static void test_sync__counts_from_a_corrected_clock(void **)
 {
-    (void)state;
     sync_all("job", A);
     fixture.time_ms += 365 * DAY_MS;
     sync_all("job", A);
@@ -177,9 +172,8 @@ static void test_sync__counts_from_a_corrected_clock(void **state)
     assert_int_equal(live(), A | B);
 }
 
-static void test_accounts__do_not_end_each_others_leases(void **state)
+static void test_accounts__do_not_end_each_others_leases(void **)
 {
-    (void)state;
     sync_all("shop", A | B);
     assert_int_equal(finish("sho", HOLDER, UINT64_MAX), ERROR_NOT_FOUND);
     sync_all("sho", B | C);
@@ -194,9 +188,8 @@ static void test_accounts__do_not_end_each_others_leases(void **state)
     assert_int_equal(forget("shop"), ERROR_NOT_FOUND);
 }
 
-static void test_leases_by_hand__keep_their_end_until_they_are_synced(void **state)
+static void test_leases_by_hand__keep_their_end_until_they_are_synced(void **)
 {
-    (void)state;
     put_by_hand(0, 0);
     put_by_hand(1, fixture.time_ms + 7 * DAY_MS);
     put_by_hand(2, fixture.time_ms + 7 * DAY_MS);
@@ -218,9 +211,8 @@ static void run_old_job(unsigned set, unsigned hours)
     }
 }
 
-static void test_old_job__ends_leases_only_while_it_runs(void **state)
+static void test_old_job__ends_leases_only_while_it_runs(void **)
 {
-    (void)state;
     run_old_job(A | B | C, 1);
     run_old_job(A | B, 71);
     assert_int_equal(live(), A | B | C);
@@ -236,12 +228,11 @@ static void test_old_job__ends_leases_only_while_it_runs(void **state)
     }
 }
 
-static void test_rename__takes_synced_leases_along(void **state)
+static void test_rename__takes_synced_leases_along(void **)
 {
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(&fixture);
 
-    (void)state;
     sync_all("job", A | B);
     command_repository_rename(&command, &id, text_of("admin"), text_of(repository),
                               text_of("dev/b"), 0, NULL);
@@ -253,11 +244,10 @@ static void test_rename__takes_synced_leases_along(void **state)
     assert_int_equal(live(), B);
 }
 
-static void test_holders__are_limited_for_each_account(void **state)
+static void test_holders__are_limited_for_each_account(void **)
 {
     char name[16];
 
-    (void)state;
     for (unsigned i = 0; i <= LEASE_HOLDERS_MAX; i++) {
         struct lease lease = lease_of(0, fixture.time_ms + FOR_MS);
         struct buffer command = fixture_command();
@@ -286,9 +276,8 @@ static bool is_news(const char *account, size_t image, uint64_t for_ms, bool wil
 }
 
 /* A sync that is no news is not written, so its lease must be safe without it. */
-static void test_sync__is_news_unless_the_catalog_has_all_that_it_says(void **state)
+static void test_sync__is_news_unless_the_catalog_has_all_that_it_says(void **)
 {
-    (void)state;
     sync_all("job", A);
     put_by_hand(1, fixture.time_ms + 7 * DAY_MS);
     assert_false(is_news("job", 0, FOR_MS, true));

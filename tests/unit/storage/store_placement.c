@@ -51,9 +51,8 @@ static bool holds(const struct placement *placement, unsigned slot, unsigned cop
 }
 
 /* In clusters of every size each member holds its share of the slots, within some per cent. */
-static void test_placement__shares_are_even(void **state)
+static void test_placement__shares_are_even(void **)
 {
-    (void)state;
     for (size_t n = 1; n <= MEMBERS_MAX; n++) {
         struct placement placement = members(n);
 
@@ -77,12 +76,11 @@ static void test_placement__shares_are_even(void **state)
 
 /* A member more or less moves its own share and nothing else: nobody gets a slot from anybody but
  * the one that left, nobody gives one to anybody but the one that joined. */
-static void test_placement__only_one_share_moves(void **state)
+static void test_placement__only_one_share_moves(void **)
 {
     struct placement five = members(5), six = members(6);
     unsigned moved = 0;
 
-    (void)state;
     for (unsigned slot = 0; slot < PLACEMENT_SLOTS; slot++) {
         bool is_new = holds(&six, slot, 3, six.ids[5]);
         unsigned gave = 0;
@@ -102,12 +100,11 @@ static void test_placement__only_one_share_moves(void **state)
 
 /* The order in which members joined does not matter, and a node that lost its disk, with a new id,
  * has its old place. */
-static void test_placement__place_goes_with_the_name(void **state)
+static void test_placement__place_goes_with_the_name(void **)
 {
     struct placement before = members(5), after;
     struct member_record records[5];
 
-    (void)state;
     for (size_t i = 0; i < 5; i++) {
         records[i] = member_of(5 - i);
     }
@@ -123,11 +120,10 @@ static void test_placement__place_goes_with_the_name(void **state)
     }
 }
 
-static void test_placement__uploads_spread_over_the_slots(void **state)
+static void test_placement__uploads_spread_over_the_slots(void **)
 {
     unsigned count[16] = {};
 
-    (void)state;
     for (unsigned i = 0; i < 16000; i++) {
         char id[32];
 
@@ -139,12 +135,11 @@ static void test_placement__uploads_spread_over_the_slots(void **state)
     }
 }
 
-static void test_placement__duties(void **state)
+static void test_placement__duties(void **)
 {
     struct placement placement = members(5);
     uint64_t rank[MEMBERS_MAX];
 
-    (void)state;
     assert_int_equal(placement_rank(&placement, 7, rank), 5);
     {
         const uint64_t right[] = {rank[0], rank[1], rank[2]};
@@ -175,11 +170,10 @@ static void test_placement__duties(void **state)
 }
 
 /* With as many members as copies all hold everything. */
-static void test_placement__small_clusters_hold_all(void **state)
+static void test_placement__small_clusters_hold_all(void **)
 {
     struct placement placement = members(3);
 
-    (void)state;
     for (unsigned slot = 0; slot < PLACEMENT_SLOTS; slot++) {
         for (size_t i = 0; i < 3; i++) {
             const uint64_t other = placement.ids[(i + 1) % 3];
@@ -200,12 +194,11 @@ static struct placement with_witness(size_t n_others)
     return members_and(n_others, &witness);
 }
 
-static void test_placement__a_witness_only_stands_in(void **state)
+static void test_placement__a_witness_only_stands_in(void **)
 {
     const struct placement two = members(2), three = with_witness(2);
     const uint64_t all[] = {7, 101, 102};
 
-    (void)state;
     for (unsigned slot = 0; slot < PLACEMENT_SLOTS; slot++) {
         uint64_t before[MEMBERS_MAX], rank[MEMBERS_MAX];
 
@@ -221,12 +214,11 @@ static void test_placement__a_witness_only_stands_in(void **state)
     }
 }
 
-static void test_placement__a_witness_keeps_the_second_copy(void **state)
+static void test_placement__a_witness_keeps_the_second_copy(void **)
 {
     const struct placement two = with_witness(1), alone = with_witness(0);
     const uint64_t both[] = {7, 101};
 
-    (void)state;
     assert_int_equal(placement_duty(&two, 0, 3, both, 2, 7), DUTY_NONE);
     assert_int_equal(placement_duty(&two, 0, 1, both, 2, 7), DUTY_RELEASE);
     assert_int_equal(placement_wanted(&alone, 3), 1);

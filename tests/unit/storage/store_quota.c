@@ -52,11 +52,10 @@ static struct usage usage_of(struct catalog_fixture *fixture, const char *reposi
     return usage;
 }
 
-static void test_quota__content_counts_once_in_a_repository(void **state)
+static void test_quota__content_counts_once_in_a_repository(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(fixture_blob(&fixture, "dev/a", "0123456789"), OK);
     assert_int_equal(set_quota(&fixture, "dev/**", 100, 10), OK);
@@ -69,11 +68,10 @@ static void test_quota__content_counts_once_in_a_repository(void **state)
     fixture_end(&fixture);
 }
 
-static void test_quota__what_grows_past_it_is_refused_and_leaves_no_trace(void **state)
+static void test_quota__what_grows_past_it_is_refused_and_leaves_no_trace(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(set_quota(&fixture, "dev/**", 15, QUOTA_NONE), OK);
     assert_int_equal(fixture_blob(&fixture, "dev/a", "0123456789"), OK);
@@ -90,11 +88,10 @@ static void test_quota__what_grows_past_it_is_refused_and_leaves_no_trace(void *
     fixture_end(&fixture);
 }
 
-static void test_quota__the_narrowest_of_several_refuses(void **state)
+static void test_quota__the_narrowest_of_several_refuses(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(set_quota(&fixture, "**", 1000, QUOTA_NONE), OK);
     assert_int_equal(set_quota(&fixture, "dev/*", 5, QUOTA_NONE), OK);
@@ -106,7 +103,7 @@ static void test_quota__the_narrowest_of_several_refuses(void **state)
     fixture_end(&fixture);
 }
 
-static void test_quota__tags_are_counted_and_given_back(void **state)
+static void test_quota__tags_are_counted_and_given_back(void **)
 {
     struct catalog_fixture fixture;
     struct buffer command;
@@ -114,7 +111,6 @@ static void test_quota__tags_are_counted_and_given_back(void **state)
     struct digest image;
     struct usage before;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(set_quota(&fixture, "dev/a", QUOTA_NONE, 1), OK);
     image = fixture_image(&fixture, "dev/a", "one", "1.0");
@@ -141,13 +137,12 @@ static void test_quota__tags_are_counted_and_given_back(void **state)
     fixture_end(&fixture);
 }
 
-static void test_quota__what_is_over_already_may_stay_and_shrink(void **state)
+static void test_quota__what_is_over_already_may_stay_and_shrink(void **)
 {
     struct catalog_fixture fixture;
     struct buffer command;
     struct command_id id;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(fixture_blob(&fixture, "dev/a", "0123456789"), OK);
     assert_int_equal(fixture_blob(&fixture, "dev/a", "9876543210"), OK);
@@ -206,12 +201,11 @@ static enum error room(struct catalog_fixture *fixture, const char *repository, 
 }
 
 /* A client that tells the digest at the end may be sending what is there. */
-static void test_quota__content_without_a_digest_may_be_there(void **state)
+static void test_quota__content_without_a_digest_may_be_there(void **)
 {
     const struct digest there = digest_of_text("0123456789");
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(fixture_blob(&fixture, "dev/a", "0123456789"), OK);
     assert_int_equal(set_quota(&fixture, "dev/**", 10, QUOTA_NONE), OK);
@@ -223,7 +217,7 @@ static void test_quota__content_without_a_digest_may_be_there(void **state)
     fixture_end(&fixture);
 }
 
-static void test_quota__what_no_manifest_names_does_not_count(void **state)
+static void test_quota__what_no_manifest_names_does_not_count(void **)
 {
     const uint64_t size = strlen("one") + strlen("config of one") + strlen("layer of one");
     struct catalog_fixture fixture;
@@ -239,7 +233,6 @@ static void test_quota__what_no_manifest_names_does_not_count(void **state)
     struct command_id id;
     struct digest image;
 
-    (void)state;
     fixture_init(&fixture);
     raise_level(&fixture);
     assert_int_equal(set_quota(&fixture, "dev/**", size, QUOTA_NONE), OK);
@@ -271,14 +264,13 @@ static void expect_unnamed(struct catalog_fixture *fixture, const char *reposito
 
 /* The sums follow each grace period, and a quota that is set later begins with them. What was
  * pushed before the level counts until it is pushed again. */
-static void test_quota__unnamed_bytes_are_counted_with_the_leases(void **state)
+static void test_quota__unnamed_bytes_are_counted_with_the_leases(void **)
 {
     struct catalog_fixture fixture;
     struct buffer command;
     struct command_id id;
     struct digest image;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(set_quota(&fixture, "**", 1000, QUOTA_NONE), OK);
     assert_int_equal(fixture_blob(&fixture, "dev/a", "old"), OK);
@@ -324,7 +316,7 @@ static void expect_sums(struct catalog_fixture *fixture, uint64_t bytes, uint64_
 }
 
 /* One layer is in another image, too, and one is there twice. */
-static void test_quota__many_references_of_a_manifest_are_summed(void **state)
+static void test_quota__many_references_of_a_manifest_are_summed(void **)
 {
     static struct reference references[MANY + 1];
     const uint64_t one = strlen("one") + strlen("config of one") + strlen("layer of one");
@@ -332,7 +324,6 @@ static void test_quota__many_references_of_a_manifest_are_summed(void **state)
     struct manifest_put put = fixture_put_of("dev/a", "many");
     uint64_t layers = 0;
 
-    (void)state;
     fixture_init(&fixture);
     raise_level(&fixture);
     fixture_image(&fixture, "dev/a", "one", "1.0");
@@ -366,11 +357,10 @@ static void test_quota__many_references_of_a_manifest_are_summed(void **state)
 }
 
 /* Content that no repository has any more has a grace period, too, which is not of the pattern. */
-static void test_quota__of_all_repositories(void **state)
+static void test_quota__of_all_repositories(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     raise_level(&fixture);
     assert_int_equal(set_quota(&fixture, "**", 5, QUOTA_NONE), OK);
@@ -382,11 +372,10 @@ static void test_quota__of_all_repositories(void **state)
 }
 
 /* One that was over its limit of tags before is not in the way of bytes. */
-static void test_quota__each_limit_refuses_what_grows_past_it(void **state)
+static void test_quota__each_limit_refuses_what_grows_past_it(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     raise_level(&fixture);
     fixture_image(&fixture, "dev/a", "one", "1.0");
@@ -422,11 +411,10 @@ static unsigned quorum_of(struct catalog_fixture *fixture, const char *repositor
     return setting.write_quorum;
 }
 
-static void test_settings__the_longest_pattern_that_matches_holds(void **state)
+static void test_settings__the_longest_pattern_that_matches_holds(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(quorum_of(&fixture, "dev/a"), 2);
     assert_int_equal(set(&fixture, "dev/**", 3, 1), OK);
@@ -445,11 +433,10 @@ static void test_settings__the_longest_pattern_that_matches_holds(void **state)
     fixture_end(&fixture);
 }
 
-static void test_settings__what_cannot_be_kept_is_refused(void **state)
+static void test_settings__what_cannot_be_kept_is_refused(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     assert_int_equal(set(&fixture, "", 2, 3), ERROR_INVALID);
     assert_int_equal(set(&fixture, "", 10, 2), ERROR_INVALID);
@@ -460,11 +447,10 @@ static void test_settings__what_cannot_be_kept_is_refused(void **state)
     fixture_end(&fixture);
 }
 
-static void test_settings__a_small_cluster_does_what_it_can(void **state)
+static void test_settings__a_small_cluster_does_what_it_can(void **)
 {
     const struct replication_setting setting = {3, 2};
 
-    (void)state;
     assert_int_equal(setting_for_members(setting, 1).copies, 1);
     assert_int_equal(setting_for_members(setting, 1).write_quorum, 1);
     assert_int_equal(setting_for_members(setting, 5).copies, 3);
@@ -536,9 +522,8 @@ static void check_copies(unsigned level)
     fixture_end(&fixture);
 }
 
-static void test_copies__the_repository_that_wants_most_holds(void **state)
+static void test_copies__the_repository_that_wants_most_holds(void **)
 {
-    (void)state;
     check_copies(LEVEL_FIRST);
     check_copies(LEVEL_5);
 }

@@ -178,12 +178,11 @@ static void check_whole(struct world *world)
     catalog_read_end(&txn);
 }
 
-static void test_rebalance__sixty_gigabytes_from_three_to_five_and_back(void **state)
+static void test_rebalance__sixty_gigabytes_from_three_to_five_and_back(void **)
 {
     struct world world = {.n_members = 0};
     char hash[65];
 
-    (void)state;
     fixture_init(&world.fixture);
     join(&world, 11, "node-1");
     join(&world, 12, "node-2");
@@ -212,7 +211,7 @@ static void test_rebalance__sixty_gigabytes_from_three_to_five_and_back(void **s
 
 /* Two members have one copy too many each, and both offer it: one goes, the other stays. And what a
  * member said before it let go does not make it a holder again. */
-static void test_release__never_one_too_few(void **state)
+static void test_release__never_one_too_few(void **)
 {
     struct world world = {.n_members = 0};
     struct digest digest = digest_of_text("0");
@@ -222,7 +221,6 @@ static void test_release__never_one_too_few(void **state)
     struct catalog_txn txn;
     uint64_t before_ms;
 
-    (void)state;
     fixture_init(&world.fixture);
     for (uint64_t i = 1; i <= 5; i++) {
         char name[16];

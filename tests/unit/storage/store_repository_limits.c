@@ -25,12 +25,11 @@ static struct catalog_txn txn;
 
 /* --- stages ----------------------------------------------------------------------------------- */
 
-static void test_rules__give_a_repository_to_the_first_strict_stage(void **state)
+static void test_rules__give_a_repository_to_the_first_strict_stage(void **)
 {
     struct write_rule alone, listed;
     struct write_rules rules;
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_6);
     content_set_rules(&fixture, "shop",
                       RULES({"**", "open"}, {"prod/*", "first", WRITE_PROMOTION_ONLY},
@@ -47,7 +46,7 @@ static void test_rules__give_a_repository_to_the_first_strict_stage(void **state
 }
 
 /* Gates that wait count from this time, so content must not bring along its time elsewhere. */
-static void test_repository__enters_a_stage_when_its_pipeline_or_stage_changes(void **state)
+static void test_repository__enters_a_stage_when_its_pipeline_or_stage_changes(void **)
 {
     static const char long_pattern[] = "dev/a-repository-with-a-name-that-is-longer-than-the-first-"
                                        "rule-and-all-that-is-stored-with-that";
@@ -66,7 +65,6 @@ static void test_repository__enters_a_stage_when_its_pipeline_or_stage_changes(v
         {"an unchanged rule that gives way", "shop", RULES({"dev/*", "staging"}), false},
     };
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_7);
     (void)fixture_image(&fixture, "dev/app", "image", "v1");
     for (size_t i = 0; i < COUNT(rows); i++) {
@@ -94,14 +92,13 @@ static size_t count_evictable(const char *repository)
     return n;
 }
 
-static void test_lists__have_each_cache_and_quota_that_was_accepted_once(void **state)
+static void test_lists__have_each_cache_and_quota_that_was_accepted_once(void **)
 {
     struct quota quota;
     struct bytes glob;
     uint64_t since_ms;
     size_t n = 0;
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     assert_int_equal(RUN(command_quota_put, ADMIN, BYTES_NONE, &(struct quota){}), ERROR_INVALID);
     MUST(command_cache_put, ADMIN, text_of("cache/*"), CACHE_SIZE);
@@ -119,9 +116,8 @@ static void test_lists__have_each_cache_and_quota_that_was_accepted_once(void **
     fixture_end(&fixture);
 }
 
-static void test_cache__takes_every_repository_that_a_pipeline_releases(void **state)
+static void test_cache__takes_every_repository_that_a_pipeline_releases(void **)
 {
-    (void)state;
     content_fixture_init(&fixture, LEVEL_6);
     content_set_rules(&fixture, "shop", RULES({"ci/*", "dev"}));
     content_fill(&fixture, "ci/a", 1, NULL);
@@ -135,11 +131,10 @@ static void test_cache__takes_every_repository_that_a_pipeline_releases(void **s
     fixture_end(&fixture);
 }
 
-static void test_cache__takes_a_limited_number_of_images_in_the_order_of_names(void **state)
+static void test_cache__takes_a_limited_number_of_images_in_the_order_of_names(void **)
 {
     const struct digest small = digest_of_text("ci/a 0");
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_6);
     content_fill(&fixture, "ci/a", 1, NULL);
     content_fill(&fixture, "ci/b", CACHE_BEGIN_MAX, NULL);
@@ -156,9 +151,8 @@ static void test_cache__takes_a_limited_number_of_images_in_the_order_of_names(v
     fixture_release(&fixture);
 }
 
-static void add_many_repositories(const struct command_context *context, const void *data)
+static void add_many_repositories(const struct command_context *context, const void *)
 {
-    (void)data;
     for (unsigned i = 0; i < 1000; i++) {
         char name[16];
 
@@ -177,11 +171,10 @@ static unsigned work_of_setting(const struct content_rule *rules)
     return work;
 }
 
-static void test_pipeline__changes_without_a_walk_over_repositories_that_no_cache_gets(void **state)
+static void test_pipeline__changes_without_a_walk_over_repositories_that_no_cache_gets(void **)
 {
     const struct content_rule *rules = RULES({"x/*", "first"}, {"ci/*", "second"});
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_6);
     content_set_rules(&fixture, "shop", rules);
     content_run(&fixture, add_many_repositories, NULL);
@@ -223,7 +216,7 @@ static void add_and_take_usage(const struct command_context *context, const void
 }
 
 /* Old logs must be applied as they were. The repository has 15 bytes and one tag. */
-static void test_quota__checks_all_its_limits_after_a_passing_excess_at_old_levels(void **state)
+static void test_quota__checks_all_its_limits_after_a_passing_excess_at_old_levels(void **)
 {
     static const struct {
         const char *name;
@@ -237,7 +230,6 @@ static void test_quota__checks_all_its_limits_after_a_passing_excess_at_old_leve
         {"more bytes, and too many tags before", false, 15, 0, ERROR_DENIED},
     };
 
-    (void)state;
     for (unsigned level = QUOTA_NAMED_LEVEL - 1; level <= QUOTA_NAMED_LEVEL; level++) {
         content_fixture_init(&fixture, level);
         assert_int_equal(fixture_blob(&fixture, "dev/app", "0123456789"), OK);
@@ -252,9 +244,8 @@ static void test_quota__checks_all_its_limits_after_a_passing_excess_at_old_leve
 }
 
 /* Both quotas need more evictions than one command makes. */
-static void test_quota__makes_room_for_the_first_exceeded_pattern_at_level_6(void **state)
+static void test_quota__makes_room_for_the_first_exceeded_pattern_at_level_6(void **)
 {
-    (void)state;
     content_fixture_init(&fixture, LEVEL_6);
     content_fill(&fixture, "dev/old", 3 * EVICT_IMAGES_MAX, NULL);
     MUST(command_cache_put, ADMIN, text_of("dev/*"), CACHE_SIZE);
@@ -268,11 +259,10 @@ static void test_quota__makes_room_for_the_first_exceeded_pattern_at_level_6(voi
 }
 
 /* The manifest's bytes are in the repository already, so only its layer makes the usage grow. */
-static void test_quota__counts_a_layer_as_growth_when_a_manifest_names_it(void **state)
+static void test_quota__counts_a_layer_as_growth_when_a_manifest_names_it(void **)
 {
     struct manifest_put without_layer = fixture_put_of("dev/app", "image");
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     without_layer.media_type = text_of("another/type");
     assert_int_equal(fixture_put(&fixture, &without_layer), OK);
@@ -284,9 +274,8 @@ static void test_quota__counts_a_layer_as_growth_when_a_manifest_names_it(void *
     fixture_end(&fixture);
 }
 
-static void test_usage__that_comes_and_goes_in_one_command_leaves_no_record(void **state)
+static void test_usage__that_comes_and_goes_in_one_command_leaves_no_record(void **)
 {
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     content_run(&fixture, add_and_take_usage, &(bool){false});
     assert_int_equal(READ(table_count(&txn, TABLE_USAGE)), 0);
@@ -295,12 +284,11 @@ static void test_usage__that_comes_and_goes_in_one_command_leaves_no_record(void
 
 /* --- read-only mode --------------------------------------------------------------------------- */
 
-static void test_read_only__stops_the_deletion_of_an_untagged_image_but_no_collection(void **state)
+static void test_read_only__stops_the_deletion_of_an_untagged_image_but_no_collection(void **)
 {
     const struct digest leftover = digest_of_text("leftover");
     struct digest bare;
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     bare = content_push(&fixture, "dev/app", &(struct content_shape){.content = "bare"}, NULL);
     assert_int_equal(fixture_blob(&fixture, "dev/app", "leftover"), OK);
@@ -314,11 +302,10 @@ static void test_read_only__stops_the_deletion_of_an_untagged_image_but_no_colle
     fixture_end(&fixture);
 }
 
-static void test_read_only__reports_the_first_pattern_with_a_text(void **state)
+static void test_read_only__reports_the_first_pattern_with_a_text(void **)
 {
     struct read_only found;
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     MUST(command_read_only_put, ADMIN, text_of("**"), BYTES_NONE);
     MUST(command_read_only_put, ADMIN, text_of("dev/*"), text_of("first"));
@@ -337,7 +324,7 @@ static enum error rename_to(const char *from, const char *to, uint64_t alias_ms)
     return RUN(command_repository_rename, ADMIN, text_of(from), text_of(to), alias_ms, NULL);
 }
 
-static void test_rename__crosses_no_border_of_a_cache_or_a_protected_stage(void **state)
+static void test_rename__crosses_no_border_of_a_cache_or_a_protected_stage(void **)
 {
     static const struct {
         const char *from, *to;
@@ -352,7 +339,6 @@ static void test_rename__crosses_no_border_of_a_cache_or_a_protected_stage(void 
         {"dev/app", "dev/new", OK},
     };
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     (void)fixture_image(&fixture, "dev/app", "image", "v1");
     (void)fixture_image(&fixture, "cache/app", "image", "v1");
@@ -368,15 +354,13 @@ static void test_rename__crosses_no_border_of_a_cache_or_a_protected_stage(void 
     fixture_end(&fixture);
 }
 
-static void begin_migration_of_releases(const struct command_context *context, const void *data)
+static void begin_migration_of_releases(const struct command_context *context, const void *)
 {
-    (void)data;
     table_put(context->txn, TABLE_META, RELEASES_MIGRATION_KEY, BYTES_NONE);
 }
 
-static void test_rename__waits_for_the_migration_of_releases(void **state)
+static void test_rename__waits_for_the_migration_of_releases(void **)
 {
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     (void)fixture_image(&fixture, "dev/a", "image", "v1");
     assert_int_equal(rename_to("dev/a", "dev/b", 0), OK);
@@ -385,9 +369,8 @@ static void test_rename__waits_for_the_migration_of_releases(void **state)
     fixture_end(&fixture);
 }
 
-static void add_too_many_records(const struct command_context *context, const void *data)
+static void add_too_many_records(const struct command_context *context, const void *)
 {
-    (void)data;
     for (uint64_t i = 0; i < RENAME_RECORDS_MAX; i++) {
         struct table_key key = key_of_name(text_of("dev/a"));
 
@@ -396,9 +379,8 @@ static void add_too_many_records(const struct command_context *context, const vo
     }
 }
 
-static void test_rename__counts_the_records_of_all_tables_for_its_limit(void **state)
+static void test_rename__counts_the_records_of_all_tables_for_its_limit(void **)
 {
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     assert_int_equal(fixture_blob(&fixture, "dev/a", "layer"), OK);
     content_run(&fixture, add_too_many_records, NULL);
@@ -407,11 +389,10 @@ static void test_rename__counts_the_records_of_all_tables_for_its_limit(void **s
 }
 
 /* Add one alias less than the limit. They last for a day. */
-static void add_many_aliases(const struct command_context *context, const void *data)
+static void add_many_aliases(const struct command_context *context, const void *)
 {
     struct buffer value = fixture_command();
 
-    (void)data;
     pack_array(&value, 2);
     pack_text(&value, "other/app");
     pack_uint(&value, context->now_ms + DAY_MS);
@@ -435,9 +416,8 @@ static size_t count_aliases(void)
     return n;
 }
 
-static void test_aliases__are_limited_until_some_have_ended(void **state)
+static void test_aliases__are_limited_until_some_have_ended(void **)
 {
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     (void)fixture_image(&fixture, "dev/a", "image", "v1");
     content_run(&fixture, add_many_aliases, NULL);

@@ -34,11 +34,10 @@ static const char *rule_of(struct catalog_fixture *fixture, const char *reposito
     return name;
 }
 
-static void test_rules__the_most_specific_one_decides(void **state)
+static void test_rules__the_most_specific_one_decides(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     begin(&fixture);
     assert_string_equal(rule_of(&fixture, "dev/web", "1.0"), "");
     put_rule(&fixture, "all", "**", "*", (struct retention_rule){.newest = 10});
@@ -55,27 +54,25 @@ static void test_rules__the_most_specific_one_decides(void **state)
 
 /* Set the write rule of a stage, as pipeline.put does. */
 static void apply_stage(const struct command_context *context, struct unpacker *body,
-                        struct outcome *outcome)
+                        struct outcome *)
 {
     const struct bytes pattern = text_of("prod/**"), stage = text_of("prod");
     const enum write_mode mode = WRITE_PROMOTION_ONLY;
 
     (void)unpack_uint(body);
-    (void)outcome;
     catalog_set_rules(context->txn, text_of("shop"), &pattern, &stage, &mode, 1);
 }
 
 #define KIND_STAGE ((enum command_kind)903)
 static const struct command_row stage_rows[] = {{KIND_STAGE, "test.stage", apply_stage, 0, NULL}};
 
-static void test_rules__reach_a_stage_only_by_its_name(void **state)
+static void test_rules__reach_a_stage_only_by_its_name(void **)
 {
     const struct retention_rule keep = {.newest = 1};
     struct catalog_fixture fixture;
     struct buffer command = fixture_command();
     struct command_id id;
 
-    (void)state;
     fixture_init(&fixture);
     catalog_close(fixture.catalog);
     fixture_add_rows(&fixture, stage_rows, 1);
@@ -93,13 +90,12 @@ static void test_rules__reach_a_stage_only_by_its_name(void **state)
     fixture_end(&fixture);
 }
 
-static void test_rules__that_would_remove_everything_are_refused(void **state)
+static void test_rules__that_would_remove_everything_are_refused(void **)
 {
     const struct retention_rule nothing = {.newest = 0}, many = {.newest = KEEP_COUNT_MAX + 1};
     const struct retention_rule good = {.newest = 1};
     struct catalog_fixture fixture;
 
-    (void)state;
     begin(&fixture);
     assert_int_equal(put_rule_of(&fixture, "a", "**", "*", NULL, &nothing), ERROR_INVALID);
     assert_non_null(strstr(fixture.result.why.text, "would remove everything"));
@@ -111,12 +107,11 @@ static void test_rules__that_would_remove_everything_are_refused(void **state)
     fixture_end(&fixture);
 }
 
-static void test_rules__are_removed_by_name(void **state)
+static void test_rules__are_removed_by_name(void **)
 {
     struct catalog_fixture fixture;
     enum error expected[] = {OK, ERROR_NOT_FOUND};
 
-    (void)state;
     begin(&fixture);
     put_rule(&fixture, "dev", "dev/**", "*", (struct retention_rule){.newest = 5});
     for (size_t i = 0; i < 2; i++) {
@@ -130,12 +125,11 @@ static void test_rules__are_removed_by_name(void **state)
     fixture_end(&fixture);
 }
 
-static void test_rules__wait_for_all_members(void **state)
+static void test_rules__wait_for_all_members(void **)
 {
     const struct retention_rule keep = {.newest = 1};
     struct catalog_fixture fixture;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_5);
     assert_int_equal(put_rule_of(&fixture, "a", "**", "*", NULL, &keep), ERROR_UNSUPPORTED);

@@ -31,7 +31,7 @@ static struct share count(struct catalog_fixture *fixture, const char *repositor
     return share;
 }
 
-static void test_share__tells_alone_from_shared(void **state)
+static void test_share__tells_alone_from_shared(void **)
 {
     struct catalog_fixture fixture;
     struct share share;
@@ -39,7 +39,6 @@ static void test_share__tells_alone_from_shared(void **state)
     uint64_t pushed_ms;
     size_t n;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_6);
     one = fixture_image(&fixture, "dev/a", "one", "1"); /* 13 + 12 + 3 bytes. */
@@ -63,13 +62,12 @@ static void test_share__tells_alone_from_shared(void **state)
     fixture_end(&fixture);
 }
 
-static void test_share__goes_on_where_it_ended(void **state)
+static void test_share__goes_on_where_it_ended(void **)
 {
     struct catalog_fixture fixture;
     struct share whole, parts;
     size_t n;
 
-    (void)state;
     fixture_init(&fixture);
     fixture_set_level(&fixture, LEVEL_6);
     (void)fixture_image(&fixture, "dev/a", "one", "1");

@@ -28,41 +28,37 @@ int clock_gettime(clockid_t id, struct timespec *out)
     return 0;
 }
 
-static int store_setup(void **state)
+static int store_setup(void **)
 {
-    (void)state;
     free_bytes = MARK;
     test_directory_make(&directory);
     assert_int_equal(blob_store_open(directory.path, &store, NULL), OK);
     return 0;
 }
 
-static int store_teardown(void **state)
+static int store_teardown(void **)
 {
-    (void)state;
     blob_store_close(store);
     test_directory_remove(&directory);
     return 0;
 }
 
-static void test_transit__budget_follows_the_free_space(void **state)
+static void test_transit__budget_follows_the_free_space(void **)
 {
     static const struct {
         uint64_t free_bytes, budget;
     } rows[] = {{0, 0}, {MARK - 1, 0}, {MARK, 1000}, {2 * MARK, 1000}, {2 * MARK + 800, 1100}};
 
-    (void)state;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         free_bytes = rows[i].free_bytes;
         assert_int_equal(transit_budget(store, MARK), rows[i].budget);
     }
 }
 
-static void test_transit__files_share_the_budget(void **state)
+static void test_transit__files_share_the_budget(void **)
 {
     struct transit first, second;
 
-    (void)state;
     assert_false(transit_begin(store, MARK, 1001, &first));
     assert_true(transit_begin(store, MARK, 990, &first));
     assert_false(transit_begin(store, MARK, 11, &second));
@@ -73,11 +69,10 @@ static void test_transit__files_share_the_budget(void **state)
     assert_true(transit_begin(store, MARK, 990, &first));
 }
 
-static void test_transit__only_a_quarter_of_the_mark_counts_as_free(void **state)
+static void test_transit__only_a_quarter_of_the_mark_counts_as_free(void **)
 {
     struct transit transit, none = {};
 
-    (void)state;
     free_bytes = 3 * MARK;
     assert_true(transit_begin(store, MARK, 1500, &transit));
     transit_grow(store, &none, 100);
@@ -89,11 +84,10 @@ static void test_transit__only_a_quarter_of_the_mark_counts_as_free(void **state
 }
 
 /* The pool needs a moment to remove the file. */
-static void test_transit__an_ended_file_counts_as_free_for_one_more_second(void **state)
+static void test_transit__an_ended_file_counts_as_free_for_one_more_second(void **)
 {
     struct transit first, second;
 
-    (void)state;
     assert_true(transit_begin(store, MARK, 500, &first));
     assert_true(transit_begin(store, MARK, 500, &second));
     transit_grow(store, &first, 300);

@@ -200,13 +200,12 @@ static void assert_nothing(struct catalog_fixture *fixture)
 
 /* --- what apply takes ------------------------------------------------------------------------- */
 
-static void test_unfiled__wrong_bytes_are_refused(void **state)
+static void test_unfiled__wrong_bytes_are_refused(void **)
 {
     static const uint8_t zeros[UNFILED_SIZE_MAX + 1];
     struct catalog_fixture fixture;
     struct manifest_put put = manifest();
 
-    (void)state;
     form(&fixture, 3);
     assert_int_equal(push_as(&fixture, put.digest, text_of("other content")), ERROR_INVALID);
     assert_int_equal(push_as(&fixture, (struct digest){}, put.content), ERROR_INVALID);
@@ -222,12 +221,11 @@ static void test_unfiled__wrong_bytes_are_refused(void **state)
     fixture_end(&fixture);
 }
 
-static void test_unfiled__needs_its_level(void **state)
+static void test_unfiled__needs_its_level(void **)
 {
     struct catalog_fixture fixture;
     struct manifest_put put = manifest();
 
-    (void)state;
     form_with(&fixture, LEVEL_6, 3, 0);
     assert_int_equal(push(&fixture), ERROR_INVALID);
     assert_int_equal(fixture_put(&fixture, &put), ERROR_INVALID);
@@ -235,14 +233,13 @@ static void test_unfiled__needs_its_level(void **state)
     fixture_end(&fixture);
 }
 
-static void test_unfiled__a_refused_command_leaves_nothing(void **state)
+static void test_unfiled__a_refused_command_leaves_nothing(void **)
 {
     const struct reference layer = {
         .kind = REFERENCE_LAYER, .digest = digest_of_text("gone"), .size = 4};
     struct catalog_fixture fixture;
     struct manifest_put put = manifest();
 
-    (void)state;
     form(&fixture, 3);
     put.references = &layer;
     put.n_references = 1;
@@ -257,12 +254,11 @@ static void test_unfiled__a_refused_command_leaves_nothing(void **state)
     fixture_end(&fixture);
 }
 
-static void test_unfiled__a_dated_manifest_carries_it_too(void **state)
+static void test_unfiled__a_dated_manifest_carries_it_too(void **)
 {
     struct catalog_fixture fixture;
     struct manifest_put put = manifest();
 
-    (void)state;
     form(&fixture, 3);
     put.date.ms = 500;
     assert_int_equal(fixture_put(&fixture, &put), OK);
@@ -272,13 +268,12 @@ static void test_unfiled__a_dated_manifest_carries_it_too(void **state)
     fixture_end(&fixture);
 }
 
-static void test_unfiled__its_room_ends_and_comes_back(void **state)
+static void test_unfiled__its_room_ends_and_comes_back(void **)
 {
     static uint8_t content[UNFILED_SIZE_MAX];
     struct catalog_fixture fixture;
     uint64_t n = 0;
 
-    (void)state;
     form(&fixture, 3);
     for (; look(&fixture).has_room; n++) {
         assert_true(n < 256); /* 16 MiB. */
@@ -299,12 +294,11 @@ static void test_unfiled__its_room_ends_and_comes_back(void **state)
 
 /* --- filing ----------------------------------------------------------------------------------- */
 
-static void test_unfiled__counts_as_two_copies_until_all_have_filed_it(void **state)
+static void test_unfiled__counts_as_two_copies_until_all_have_filed_it(void **)
 {
     struct catalog_fixture fixture;
     struct seen seen;
 
-    (void)state;
     form(&fixture, 3);
     assert_int_equal(push(&fixture), OK);
     for (uint64_t member = 1; member <= 3; member++) {
@@ -325,12 +319,11 @@ static void test_unfiled__counts_as_two_copies_until_all_have_filed_it(void **st
     fixture_end(&fixture);
 }
 
-static void test_unfiled__two_holders_wait_for_the_third_only_once(void **state)
+static void test_unfiled__two_holders_wait_for_the_third_only_once(void **)
 {
     struct catalog_fixture fixture;
     struct seen seen;
 
-    (void)state;
     form(&fixture, 3);
     assert_int_equal(push(&fixture), OK);
     seen = look(&fixture);
@@ -347,11 +340,10 @@ static void test_unfiled__two_holders_wait_for_the_third_only_once(void **state)
     fixture_end(&fixture);
 }
 
-static void test_unfiled__one_holder_is_never_enough(void **state)
+static void test_unfiled__one_holder_is_never_enough(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     form(&fixture, 4);
     assert_int_equal(push(&fixture), OK);
     report(&fixture, 2);
@@ -368,12 +360,11 @@ static void test_unfiled__one_holder_is_never_enough(void **state)
     fixture_end(&fixture);
 }
 
-static void test_unfiled__others_step_in_one_by_one(void **state)
+static void test_unfiled__others_step_in_one_by_one(void **)
 {
     struct catalog_fixture fixture;
     struct seen seen;
 
-    (void)state;
     form(&fixture, 5);
     set_copies(&fixture, 2, 2);
     assert_int_equal(push(&fixture), OK);
@@ -389,11 +380,10 @@ static void test_unfiled__others_step_in_one_by_one(void **state)
     fixture_end(&fixture);
 }
 
-static void test_unfiled__a_witness_files_only_in_place_of_another(void **state)
+static void test_unfiled__a_witness_files_only_in_place_of_another(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     form_with(&fixture, LEVEL_7, 3, 1);
     assert_int_equal(push(&fixture), OK);
     assert_due(&fixture, 0, "xx-");
@@ -406,11 +396,10 @@ static void test_unfiled__a_witness_files_only_in_place_of_another(void **state)
     fixture_end(&fixture);
 }
 
-static void test_unfiled__the_last_member_files_it_alone(void **state)
+static void test_unfiled__the_last_member_files_it_alone(void **)
 {
     struct catalog_fixture fixture;
 
-    (void)state;
     form(&fixture, 2);
     assert_int_equal(push(&fixture), OK);
     report(&fixture, 1);
@@ -424,12 +413,11 @@ static void test_unfiled__the_last_member_files_it_alone(void **state)
 }
 
 /* The files of a report from before the drop may be removed for that drop. */
-static void test_unfiled__a_drop_takes_the_bytes_and_voids_reports(void **state)
+static void test_unfiled__a_drop_takes_the_bytes_and_voids_reports(void **)
 {
     struct catalog_fixture fixture;
     uint64_t before_ms;
 
-    (void)state;
     form(&fixture, 3);
     assert_int_equal(push(&fixture), OK);
     report(&fixture, 1);

@@ -29,7 +29,7 @@ static void collect(void)
 
 /* --- settings --------------------------------------------------------------------------------- */
 
-static void test_lifetime__is_for_ever_or_between_a_second_and_ten_years(void **state)
+static void test_lifetime__is_for_ever_or_between_a_second_and_ten_years(void **)
 {
     static const struct {
         const char *name;
@@ -43,7 +43,6 @@ static void test_lifetime__is_for_ever_or_between_a_second_and_ten_years(void **
         {"too long", LIFETIME_MAX_MS + 1, ERROR_INVALID},
     };
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     for (size_t i = 0; i < COUNT(rows); i++) {
         EXPECT(rows[i].name, RUN(command_untagged_lifetime_put, ADMIN, BYTES_NONE, rows[i].kept_ms),
@@ -52,13 +51,12 @@ static void test_lifetime__is_for_ever_or_between_a_second_and_ten_years(void **
     fixture_end(&fixture);
 }
 
-static void test_lifetime__comes_from_the_first_of_the_longest_patterns(void **state)
+static void test_lifetime__comes_from_the_first_of_the_longest_patterns(void **)
 {
     const struct untagged_setting earlier = {text_of("*ev/*"), 9 * DAY_MS, false},
                                   later = {text_of("dev/*"), 9 * DAY_MS, false};
     struct digest tagged, untagged;
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     tagged = fixture_image(&fixture, APP, "tagged", "v1");
     untagged = fixture_image(&fixture, APP, "untagged", NULL);
@@ -73,12 +71,11 @@ static void test_lifetime__comes_from_the_first_of_the_longest_patterns(void **s
 
 /* --- pulls and leases ------------------------------------------------------------------------- */
 
-static void test_pull__that_is_reported_late_does_not_replace_a_newer_one(void **state)
+static void test_pull__that_is_reported_late_does_not_replace_a_newer_one(void **)
 {
     struct content_name name = {.repository = text_of(APP)};
     uint64_t pulled_ms;
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     name.digest = fixture_image(&fixture, APP, "image", NULL);
     pull(&fixture, APP, &name.digest);
@@ -88,7 +85,7 @@ static void test_pull__that_is_reported_late_does_not_replace_a_newer_one(void *
     fixture_end(&fixture);
 }
 
-static void test_pull__of_a_platform_counts_for_its_index_unless_others_keep_it(void **state)
+static void test_pull__of_a_platform_counts_for_its_index_unless_others_keep_it(void **)
 {
     static const struct {
         const char *name, *tag;
@@ -99,7 +96,6 @@ static void test_pull__of_a_platform_counts_for_its_index_unless_others_keep_it(
         {"in another index", NULL, true, false},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct digest platform, index;
 
@@ -130,7 +126,7 @@ static size_t count_leases_after(const struct lease *after)
     return n;
 }
 
-static void test_leases__of_users_have_no_reserved_holder_and_are_listed_in_pages(void **state)
+static void test_leases__of_users_have_no_reserved_holder_and_are_listed_in_pages(void **)
 {
     static const struct {
         const char *holder;
@@ -143,7 +139,6 @@ static void test_leases__of_users_have_no_reserved_holder_and_are_listed_in_page
     };
     struct lease lease = {.repository = text_of(APP)};
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     lease.digest = fixture_image(&fixture, APP, "image", NULL);
     for (size_t i = 0; i < COUNT(rows); i++) {
@@ -172,27 +167,23 @@ static uint64_t retired_end_of(const struct digest *digest)
     return READ(retired_until(&txn, text_of(APP), digest));
 }
 
-static uint64_t one_day(void *data, struct bytes repository, const struct digest *digest)
+static uint64_t one_day(void *, struct bytes repository, const struct digest *)
 {
-    (void)data;
     (void)repository;
-    (void)digest;
     return DAY_MS;
 }
 
-static void shorten_to_one_day(const struct command_context *context, const void *data)
+static void shorten_to_one_day(const struct command_context *context, const void *)
 {
-    (void)data;
     undo_shorten(context->txn, one_day, NULL);
 }
 
-static void test_retired_index__takes_along_only_the_platforms_that_nothing_else_keeps(void **state)
+static void test_retired_index__takes_along_only_the_platforms_that_nothing_else_keeps(void **)
 {
     static const struct content_shape shape = {"index",
                                                {ENTRY("tagged"), ENTRY("shared"), ENTRY("own")}};
     struct digest tagged, shared, own, index;
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     tagged = fixture_image(&fixture, APP, "tagged", "amd64");
     shared = fixture_image(&fixture, APP, "shared", NULL);
@@ -210,11 +201,10 @@ static void test_retired_index__takes_along_only_the_platforms_that_nothing_else
     fixture_end(&fixture);
 }
 
-static void test_removal__retires_a_limited_number_of_referrers(void **state)
+static void test_removal__retires_a_limited_number_of_referrers(void **)
 {
     struct digest image;
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_8);
     image = fixture_image(&fixture, APP, "image", NULL);
     content_fill(&fixture, APP, 2 * REFERENCES_MAX + 2, &image);
@@ -224,12 +214,11 @@ static void test_removal__retires_a_limited_number_of_referrers(void **state)
 }
 
 /* A restore by digest removes the record of the lost tags, from whose time the period counts. */
-static void test_undo_period__is_shortened_only_if_its_beginning_is_known(void **state)
+static void test_undo_period__is_shortened_only_if_its_beginning_is_known(void **)
 {
     struct digest retired, restored;
     uint64_t retired_ms, restored_end_ms;
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     retired = fixture_image(&fixture, APP, "retired", "v1");
     content_run(&fixture, retire_tag, "v1");
@@ -258,7 +247,7 @@ static size_t count_restores_in_trail(void)
     return n;
 }
 
-static void test_restore__is_audited_and_restarts_the_lifetime_from_their_levels_on(void **state)
+static void test_restore__is_audited_and_restarts_the_lifetime_from_their_levels_on(void **)
 {
     static const struct {
         const char *name;
@@ -271,7 +260,6 @@ static void test_restore__is_audited_and_restarts_the_lifetime_from_their_levels
         {"level 9", LEVEL_9, true, true},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         struct digest image;
 
@@ -293,13 +281,12 @@ static void encode_restore_of_nothing(struct buffer *out, const struct command_i
     pack_text(out, repository);
 }
 
-static void test_restore__needs_an_image_and_a_valid_tag_but_no_foreign_layer(void **state)
+static void test_restore__needs_an_image_and_a_valid_tag_but_no_foreign_layer(void **)
 {
     static const struct content_shape shape = {
         "image", {{REFERENCE_LAYER, "foreign", .is_external = true}, {REFERENCE_LAYER, "own"}}};
     struct digest image;
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     image = content_push(&fixture, APP, &shape, "v1");
     assert_int_equal(fixture_delete_manifest(&fixture, APP, &image), OK);
@@ -312,14 +299,13 @@ static void test_restore__needs_an_image_and_a_valid_tag_but_no_foreign_layer(vo
 }
 
 /* Another repository keeps the manifest alone, so its two layers are collected. */
-static void test_restore__names_the_first_layer_that_is_gone(void **state)
+static void test_restore__names_the_first_layer_that_is_gone(void **)
 {
     struct content_shape shape = {"image", {{REFERENCE_LAYER, "first"}, {REFERENCE_LAYER, "last"}}};
     const struct digest first = digest_of_text("first");
     char text[DIGEST_TEXT_MAX];
     struct digest image;
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     image = content_push(&fixture, APP, &shape, "v1");
     shape.parts[0].is_external = shape.parts[1].is_external = true;
@@ -338,12 +324,11 @@ static void rename_two_records(const struct command_context *context, const void
                      *(const bool *)is_last);
 }
 
-static void test_deleted_manifests__follow_a_rename_in_steps(void **state)
+static void test_deleted_manifests__follow_a_rename_in_steps(void **)
 {
     static const char *const names[] = {"a", "b", "c"};
     struct digest images[COUNT(names)];
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     for (size_t i = 0; i < COUNT(names); i++) {
         images[i] = fixture_image(&fixture, APP, names[i], NULL);
@@ -358,7 +343,7 @@ static void test_deleted_manifests__follow_a_rename_in_steps(void **state)
 }
 
 /* The files that the node had found were deleted with the collection. */
-static void test_fetched_manifest__is_refused_if_it_was_collected_meanwhile(void **state)
+static void test_fetched_manifest__is_refused_if_it_was_collected_meanwhile(void **)
 {
     static const struct cached_parts parts = {.manifest = "image"};
     struct buffer references;
@@ -366,7 +351,6 @@ static void test_fetched_manifest__is_refused_if_it_was_collected_meanwhile(void
     struct cached_image image = {
         .repository = text_of("hub/app"), .manifests = &made, .n_manifests = 1};
 
-    (void)state;
     remote_fixture_init(&fixture);
     (void)fixture_image(&fixture, APP, "image", NULL);
     made.as_of_ms = image.as_of_ms = fixture.time_ms;

@@ -64,11 +64,10 @@ static void add_many_users(const struct command_context *context, const void *pr
 }
 
 /* The one user that wants five copies comes last by name, so no walk over the users reaches it. */
-static void test_copies__do_not_fall_while_some_users_are_unchecked(void **state)
+static void test_copies__do_not_fall_while_some_users_are_unchecked(void **)
 {
     static const unsigned levels[] = {LEVEL_4, LEVEL_10};
 
-    (void)state;
     for (size_t i = 0; i < COUNT(levels); i++) {
         const char *row = levels[i] == LEVEL_4 ? "level 4" : "level 10";
 
@@ -98,7 +97,7 @@ static void remove_link(const struct command_context *context, const void *repos
 }
 
 /* With a remote, every link and unlink counts the copies, and a base layer has many users. */
-static void test_one_user__comes_and_goes_without_a_walk_over_all_others(void **state)
+static void test_one_user__comes_and_goes_without_a_walk_over_all_others(void **)
 {
     static const struct {
         const char *name, *others, *user;
@@ -108,7 +107,6 @@ static void test_one_user__comes_and_goes_without_a_walk_over_all_others(void **
         {"a user of a cache among others of it", "cache/", "cache/x"},
     };
 
-    (void)state;
     for (size_t i = 0; i < COUNT(rows); i++) {
         unsigned work = 0;
 
@@ -130,9 +128,8 @@ static void test_one_user__comes_and_goes_without_a_walk_over_all_others(void **
     }
 }
 
-static void test_push__protects_a_leftover_of_the_last_cache_before_the_recount(void **state)
+static void test_push__protects_a_leftover_of_the_last_cache_before_the_recount(void **)
 {
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     MUST(command_cache_put, ADMIN, text_of("cache/*"), 1000000);
     assert_int_equal(fixture_blob(&fixture, "cache/a", "layer"), OK);
@@ -144,9 +141,8 @@ static void test_push__protects_a_leftover_of_the_last_cache_before_the_recount(
     fixture_end(&fixture);
 }
 
-static void test_stage__takes_its_content_out_of_a_cache(void **state)
+static void test_stage__takes_its_content_out_of_a_cache(void **)
 {
-    (void)state;
     content_fixture_init(&fixture, LEVEL_6);
     MUST(command_cache_put, ADMIN, text_of("cache/*"), 1000000);
     assert_int_equal(fixture_blob(&fixture, "cache/a", "layer"), OK);
@@ -167,11 +163,10 @@ static void create_bucket(void)
     MUST(command_bucket_put, ADMIN, &bucket, false);
 }
 
-static void test_rename__takes_the_store_of_the_new_name_before_the_recount(void **state)
+static void test_rename__takes_the_store_of_the_new_name_before_the_recount(void **)
 {
     const struct digest layer = digest_of_text("layer");
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     create_bucket();
     assert_int_equal(set_copies("dev/*", COPIES_DEFAULT, STORE_BUCKET), OK);
@@ -196,9 +191,8 @@ static size_t count_blobs_with(unsigned copies)
     return n;
 }
 
-static void test_recount__goes_on_until_it_has_seen_every_blob(void **state)
+static void test_recount__goes_on_until_it_has_seen_every_blob(void **)
 {
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     for (unsigned i = 0; i <= COPIES_RECOUNT_MAX; i++) {
         char content[16];
@@ -215,9 +209,8 @@ static void test_recount__goes_on_until_it_has_seen_every_blob(void **state)
 }
 
 /* Thirteen blobs with 850 users each are more than one command checks. */
-static void share_thirteen_blobs(const struct command_context *context, const void *data)
+static void share_thirteen_blobs(const struct command_context *context, const void *)
 {
-    (void)data;
     for (unsigned i = 0; i < 13 * 850; i++) {
         char content[16], name[32];
         struct digest digest;
@@ -229,9 +222,8 @@ static void share_thirteen_blobs(const struct command_context *context, const vo
     }
 }
 
-static void test_recount__goes_on_after_it_has_stopped_for_too_many_users(void **state)
+static void test_recount__goes_on_after_it_has_stopped_for_too_many_users(void **)
 {
-    (void)state;
     content_fixture_init(&fixture, LEVEL_4);
     for (unsigned i = 0; i < 13; i++) {
         char content[16];
@@ -246,11 +238,10 @@ static void test_recount__goes_on_after_it_has_stopped_for_too_many_users(void *
     fixture_end(&fixture);
 }
 
-static void test_setting__of_the_cluster_is_not_that_of_a_pattern_for_all_names(void **state)
+static void test_setting__of_the_cluster_is_not_that_of_a_pattern_for_all_names(void **)
 {
     struct replication_setting of_cluster, of_repository;
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     assert_int_equal(set_copies("**", 1, STORE_DISK), OK);
     catalog_read(fixture.catalog, &txn);
@@ -262,13 +253,12 @@ static void test_setting__of_the_cluster_is_not_that_of_a_pattern_for_all_names(
     fixture_end(&fixture);
 }
 
-static void test_store__is_one_of_three(void **state)
+static void test_store__is_one_of_three(void **)
 {
     static const char *const names[] = {
         [STORE_DISK] = "disk", [STORE_BOTH] = "both", [STORE_BUCKET] = "bucket"};
     enum content_store store;
 
-    (void)state;
     content_fixture_init(&fixture, LEVEL_10);
     create_bucket();
     for (size_t i = 0; i < COUNT(names); i++) {

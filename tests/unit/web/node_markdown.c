@@ -22,7 +22,7 @@ static void write_tree(struct buffer *out, const json_t *tree)
     }
 }
 
-static void test_markdown_json__keeps_text_and_safe_links(void **state)
+static void test_markdown_json__keeps_text_and_safe_links(void **)
 {
     static const char *const cases[][2] = {
         {"", ""},
@@ -37,7 +37,6 @@ static void test_markdown_json__keeps_text_and_safe_links(void **state)
         {"a\xff", "p(a\xef\xbf\xbd)"},
     };
 
-    (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         json_t *document = markdown_json(bytes_of_string(cases[i][0]), false);
         struct buffer written;
@@ -51,11 +50,10 @@ static void test_markdown_json__keeps_text_and_safe_links(void **state)
     }
 }
 
-static void test_markdown_json__is_bounded(void **state)
+static void test_markdown_json__is_bounded(void **)
 {
     static const char *const repeated[] = {"> ", "- a\n", "[r] ", "\xff", "*a* ", "a  \n"};
 
-    (void)state;
     for (size_t i = 0; i < sizeof repeated / sizeof *repeated; i++) {
         struct buffer text;
 
@@ -69,14 +67,13 @@ static void test_markdown_json__is_bounded(void **state)
     }
 }
 
-static void test_markdown_json__any_three_pieces_give_a_safe_tree(void **state)
+static void test_markdown_json__any_three_pieces_give_a_safe_tree(void **)
 {
     static const char *const pieces[] = {
         "[a](", "![", "](", "javascript:x)", "http://x)", "<a ",        ">",
         "\n\n", "**", "`",  "\xc3",          "&#1;",      "|\n|---|\n", "1. "};
     const size_t n = sizeof pieces / sizeof *pieces;
 
-    (void)state;
     for (size_t i = 0; i < n * n * n; i++) {
         struct buffer text;
 

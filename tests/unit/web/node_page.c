@@ -12,29 +12,26 @@
 
 static struct http_server server;
 
-static int set_up(void **state)
+static int set_up(void **)
 {
-    (void)state;
     buffer_init(&answer, 1u << 20);
     http_server_start(&server, routes_page, NULL, true);
     return 0;
 }
 
-static int tear_down(void **state)
+static int tear_down(void **)
 {
-    (void)state;
     http_server_stop(&server);
     buffer_release(&answer);
     return 0;
 }
 
-static void test_policy__allows_the_page_s_own_style_and_script_only(void **state)
+static void test_policy__allows_the_page_s_own_style_and_script_only(void **)
 {
     static const char page[] = "<head><style>a{}</style></head>"
                                "<body><script type=\"module\">x()</script></body>";
     struct buffer policy;
 
-    (void)state;
     buffer_init(&policy, 1024);
     policy_write(BYTES_LITERAL(page), &policy);
     assert_string_equal(
@@ -48,20 +45,18 @@ static void test_policy__allows_the_page_s_own_style_and_script_only(void **stat
 }
 
 /* Within the limit that a slow line can take, and whole: nothing that it names is left outside. */
-static void test_document__is_one_file(void **state)
+static void test_document__is_one_file(void **)
 {
     struct bytes page = bytes_of(page_html, page_html_size);
 
-    (void)state;
     assert_in_range(page_html_gz_size, 1000, 100000);
     assert_true(bytes_starts_with(page, BYTES_LITERAL("<!doctype html>")));
     assert_null(memmem(page.data, page.size, "<script src", 11));
     assert_null(memmem(page.data, page.size, "rel=\"stylesheet\"", 16));
 }
 
-static void test_root__is_the_page_for_browsers(void **state)
+static void test_root__is_the_page_for_browsers(void **)
 {
-    (void)state;
     talk(&server, "GET / HTTP/1.1\r\n" H "Accept: text/html,*/*;q=0.8\r\n\r\n");
     assert_answer("HTTP/1.1 200 ");
     assert_answer("Content-Type: text/html; charset=utf-8\r\n");
@@ -77,12 +72,11 @@ static void test_root__is_the_page_for_browsers(void **state)
     assert_true(bytes_ends_with(buffer_view(&answer), bytes_of(page_html_gz, page_html_gz_size)));
 }
 
-static void test_root__need_not_be_sent_again(void **state)
+static void test_root__need_not_be_sent_again(void **)
 {
     char request[512], tag[128];
     const char *at;
 
-    (void)state;
     talk(&server, "HEAD / HTTP/1.1\r\n" H "Accept: text/html\r\n\r\n");
     assert_answer("HTTP/1.1 200 ");
     at = strstr(buffer_string(&answer), "ETag: ");
@@ -95,14 +89,13 @@ static void test_root__need_not_be_sent_again(void **state)
     assert_answer("Content-Security-Policy: default-src 'none'; ");
 }
 
-static void test_answers__are_never_shown_in_a_frame(void **state)
+static void test_answers__are_never_shown_in_a_frame(void **)
 {
     static const char *const requests[] = {
         "GET /nowhere HTTP/1.1\r\n" H "\r\n", "DELETE / HTTP/1.1\r\n" H "\r\n",
         "POST / HTTP/1.1\r\n" H "Origin: https://evil.example\r\nContent-Length: 0\r\n\r\n",
         "GET / HTTP/1.1\r\nHost : broken\r\n\r\n"};
 
-    (void)state;
     for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++) {
         talk(&server, requests[i]);
         assert_answer("HTTP/1.1 40");

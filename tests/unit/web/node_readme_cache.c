@@ -26,9 +26,8 @@ static void check_same_tree(const char *repeated)
     buffer_release(&text);
 }
 
-static void test_markdown_parse_apart__gives_the_same_tree(void **state)
+static void test_markdown_parse_apart__gives_the_same_tree(void **)
 {
-    (void)state;
     check_same_tree("# A *b*\n\n|a|b|\n|---|---|\n|`c`|d|\n\n");
     check_same_tree("[a](https://x.example) b ");
     check_same_tree("> ");
@@ -64,13 +63,12 @@ static bool result_has(struct bytes content, enum readme_kind kind, const char *
     return has;
 }
 
-static void test_readme_make__caches_only_lasting_results(void **state)
+static void test_readme_make__caches_only_lasting_results(void **)
 {
     struct bytes text = BYTES_LITERAL("# A");
     struct rlimit files;
     bool has_problem;
 
-    (void)state;
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &files), 0);
     assert_int_equal(setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, files.rlim_max}), 0);
     has_problem = result_has(text, README_MARKDOWN, "could not run its Markdown parser");
@@ -82,12 +80,11 @@ static void test_readme_make__caches_only_lasting_results(void **state)
     assert_true(result_has(text, README_CHART, "not a valid") && is_cached(text, README_CHART));
 }
 
-static void test_readme_make__evicts_the_least_recently_used(void **state)
+static void test_readme_make__evicts_the_least_recently_used(void **)
 {
     static char text[MARKDOWN_TEXT_MAX];
     struct bytes kept = BYTES_LITERAL("kept"), unused = BYTES_LITERAL("unused");
 
-    (void)state;
     memset(text, 'a', sizeof text);
     assert_true(result_has(kept, README_PLAIN, "pre") && result_has(unused, README_PLAIN, "pre"));
     for (size_t i = 0; i < README_CACHE_BYTES / sizeof text; i++) {
