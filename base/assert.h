@@ -24,7 +24,8 @@
 /* Stops the process with exit code 70, so that a supervisor restarts it. Use this when the disk
  * fails under the log, the catalog or a snapshot, because a node that continued could lose
  * acknowledged writes. For bugs, use CHECK. */
-[[gnu::format(printf, 1, 2)]] [[noreturn]] void fail_stop(const char *format, ...);
+[[noreturn, gnu::format(printf, 1, 2)]]
+void fail_stop(const char *format, ...);
 
 #define EXIT_FAIL_STOP 70
 

@@ -57,13 +57,13 @@ struct background_job {
 
 /* Queues the job. The mailbox must stay open until done() has been called. Returns false, and calls
  * neither function, if the client or the node already has too many jobs. */
-bool background_start(struct mailbox *home, struct background_job *job) MUST_USE;
+[[nodiscard]] bool background_start(struct mailbox *home, struct background_job *job);
 /* Call this on the job's loop if its result is no longer needed. If the job has not started yet, it
  * gives up its place, and done() is called later without run(). */
 void background_cancel(struct background_job *job);
 /* For the run() of a job whose client has probably left. Returns true, and counts the job as
  * dropped, if it may skip its work: that is so for the jobs that a full queue would refuse. */
-bool background_drop(const struct background_job *job) MUST_USE;
+[[nodiscard]] bool background_drop(const struct background_job *job);
 /* Returns true if this thread runs a job that was canceled. It is cheap enough for every round of a
  * long loop. Nobody uses the result of such a job, but a partial one must not be cached. */
 bool background_is_canceled(void);
@@ -82,8 +82,8 @@ bool background_is_this_thread(void);
 /* Queues a claim of size bytes. claim->done() is called when it is granted, and claim->run is not
  * used. Claims with the same key are granted one after the other, so that each can use what the
  * one before has cached; the key 0 is exempt. Returns false like background_start(). */
-bool background_claim(struct mailbox *home, struct background_job *claim, size_t size,
-                      uint64_t key) MUST_USE;
+[[nodiscard]] bool background_claim(struct mailbox *home, struct background_job *claim, size_t size,
+                                    uint64_t key);
 /* Ends a claim that was granted. */
 void background_release(struct background_job *claim);
 

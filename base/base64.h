@@ -16,7 +16,7 @@ enum base64_form {
 
 /* Decode text and append the bytes. ERROR_INVALID; ERROR_TOO_LARGE if they exceed out's limit
  * (checked before decoding). */
-enum error base64_decode(struct bytes text, enum base64_form form, struct buffer *out) MUST_USE;
+enum error base64_decode(struct bytes text, enum base64_form form, struct buffer *out);
 /* Append the text of bytes, standard and padded. */
 void base64_encode(struct bytes bytes, struct buffer *out);
 /* Append the text of bytes in the form BASE64_URL. */

@@ -58,7 +58,7 @@ ptrdiff_t bytes_find(struct bytes a, uint8_t byte);
 [[gnu::malloc, gnu::returns_nonnull]] char *bytes_to_string(struct bytes a);
 /* Parses decimal digits without a sign. Returns ERROR_INVALID if a is empty or contains other
  * bytes, and ERROR_RANGE if the number exceeds UINT64_MAX. */
-enum error bytes_to_uint(struct bytes a, uint64_t *out) MUST_USE;
+enum error bytes_to_uint(struct bytes a, uint64_t *out);
 
 /* Initializes an empty buffer that never holds more than limit bytes. */
 void buffer_init(struct buffer *buffer, size_t limit);
@@ -80,7 +80,7 @@ void buffer_set_size(struct buffer *buffer, size_t size);
 void buffer_skip(struct buffer *buffer, size_t n);
 /* Returns ERROR_TOO_LARGE if an append exceeded the limit since the buffer was initialized or
  * cleared, and OK otherwise. */
-enum error buffer_status(const struct buffer *buffer) MUST_USE;
+enum error buffer_status(const struct buffer *buffer);
 struct bytes buffer_view(const struct buffer *buffer);
 /* Returns the content as a C string ("" if empty), which is valid until the buffer changes. */
 const char *buffer_string(const struct buffer *buffer);

@@ -19,6 +19,6 @@ void clock_format(uint64_t wall_ms, char text[CLOCK_TEXT_MAX]);
 /* Parse a time of RFC 3339 with any offset and fraction: "2026-12-24T18:00:00+01:00". Also accepts
  * the output of `date`: a comma before the fraction, an offset without a colon. ERROR_INVALID for
  * anything else, including 30 February and times before 1970. */
-enum error clock_parse(struct bytes text, uint64_t *wall_ms) MUST_USE;
+enum error clock_parse(struct bytes text, uint64_t *wall_ms);
 
 #endif

@@ -20,9 +20,9 @@ struct digest {
 };
 
 /* ERROR_INVALID: not in the grammar; ERROR_UNSUPPORTED: another algorithm. */
-enum error digest_parse(struct bytes text, struct digest *out) MUST_USE;
+enum error digest_parse(struct bytes text, struct digest *out);
 /* From algorithm and raw bytes, as kept in the catalog (one byte of algorithm, then raw). */
-enum error digest_unpack(struct bytes packed, struct digest *out) MUST_USE;
+enum error digest_unpack(struct bytes packed, struct digest *out);
 /* Write the catalog's form into packed and return its size, 33 or 65 bytes. */
 size_t digest_pack(const struct digest *digest, uint8_t packed[DIGEST_RAW_MAX + 1]);
 void digest_format(const struct digest *digest, char text[DIGEST_TEXT_MAX]);

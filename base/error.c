@@ -61,18 +61,33 @@ static enum error error_from_errno(int code)
     }
 }
 
+[[gnu::format(printf, 2, 0)]]
+static void write_reason(struct reason *why, const char *format, va_list args)
+{
+    if (why != NULL) {
+        why->code = 0;
+        vsnprintf(why->text, sizeof why->text, format, args);
+    }
+}
+
+void reason_set(struct reason *why, const char *format, ...)
+{
+    va_list args;
+
+    va_start(args, format);
+    write_reason(why, format, args);
+    va_end(args);
+}
+
 /* In brackets because the analyzer has macros of these names. */
 enum error(fail)(struct reason *why, enum error error, const char *format, ...)
 {
     va_list args;
 
     PRE(error != OK && error < ERROR_N);
-    if (why != NULL) {
-        why->code = 0;
-        va_start(args, format);
-        vsnprintf(why->text, sizeof why->text, format, args);
-        va_end(args);
-    }
+    va_start(args, format);
+    write_reason(why, format, args);
+    va_end(args);
     return error;
 }
 
@@ -83,11 +98,10 @@ enum error(fail_errno)(struct reason *why, int errnum, const char *format, ...)
     char text[128];
 
     PRE(errnum != 0);
+    va_start(args, format);
+    write_reason(why, format, args);
+    va_end(args);
     if (why != NULL) {
-        why->code = 0;
-        va_start(args, format);
-        vsnprintf(why->text, sizeof why->text, format, args);
-        va_end(args);
         used = strlen(why->text);
         snprintf(why->text + used, sizeof why->text - used, ": %s",
                  strerror_r(errnum < 0 ? -errnum : errnum, text, sizeof text));

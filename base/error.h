@@ -7,7 +7,8 @@
  * environment returns an enum error, where OK is 0. If an explanation helps, the function also
  * fills the struct reason that its last parameter points to, which may be NULL. Callers keep the
  * first failure and report it once. A bug is not returned as an error, but stops the process
- * (base/assert.h). */
+ * (base/assert.h). The compiler refuses a call that ignores an error. Where ignoring it is right,
+ * cast the call to void and say why. */
 
 #define ERROR_LIST(X)                                                                              \
     X(OK, "ok")                                                                                    \
@@ -42,7 +43,7 @@
     X(ERROR_FOREIGN, "belongs to another cluster or node")                                         \
     X(ERROR_NAME_TAKEN, "the name is taken")
 
-enum error {
+enum [[nodiscard]] error {
 #define X(code, text) code,
     ERROR_LIST(X)
 #undef X
@@ -55,7 +56,6 @@ struct reason {
     unsigned code;  /* An enum reason_code (base/reason_code.h), or 0. fail() resets it. */
 };
 
-#define MUST_USE __attribute__((warn_unused_result))
 /* For a large variable on a hot path, which the hardened build would otherwise fill with zeros.
  * In the standard syntax, gcc and clang have different names for this attribute. */
 #define UNCLEARED __attribute__((uninitialized))
@@ -85,6 +85,9 @@ static inline enum error not_ok(enum error error)
 #define fail(why, error, ...)        ((void)fail(why, error, __VA_ARGS__), (error))
 #define fail_errno(why, errnum, ...) not_ok(fail_errno(why, errnum, __VA_ARGS__))
 #endif
+/* Like fail(), for a caller that passes the error on by itself. */
+[[gnu::format(printf, 2, 3)]]
+void reason_set(struct reason *why, const char *format, ...);
 /* Put "prefix: " before the text. */
 [[gnu::format(printf, 2, 3)]]
 void reason_prefix(struct reason *why, const char *format, ...);

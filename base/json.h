@@ -17,11 +17,11 @@
 /* Parse text of at most limit bytes: an object or a list. Duplicate keys, depth over 32, more than
  * 100,000 tokens or bytes after the value are refused. *out is the caller's (json_decref).
  * ERROR_TOO_LARGE, ERROR_INVALID with line and column. */
-enum error json_parse(struct bytes text, size_t limit, json_t **out, struct reason *why) MUST_USE;
+enum error json_parse(struct bytes text, size_t limit, json_t **out, struct reason *why);
 
 /* The same for documents of other tools, which may be long: at most n values. */
 enum error json_parse_foreign(struct bytes text, size_t limit, size_t n, json_t **out,
-                              struct reason *why) MUST_USE;
+                              struct reason *why);
 
 /* Append text as a JSON string with its quotes; YAML reads it as the same text. Control characters
  * (base/controls.h) are escaped, bytes that are not UTF-8 become U+FFFD. */

@@ -18,7 +18,7 @@
 
 /* Checks that the text is one object or list of at most JSON_DEPTH_MAX levels, and sets *out to it.
  * ERROR_INVALID. */
-enum error json_span_check(struct bytes text, struct bytes *out, struct reason *why) MUST_USE;
+enum error json_span_check(struct bytes text, struct bytes *out, struct reason *why);
 
 /* Sets out[i] to the member keys[i], in one pass over the object. Keys have less than 64 bytes, and
  * the list ends with NULL. */

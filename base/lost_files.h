@@ -20,6 +20,6 @@ dev_t lost_directory_device(const char *path);
 /* Creates the directory again if it was deleted, but not its parent. Fails with ERROR_IO if the
  * path does not lead to `device` any more: files that are written below an empty mount point would
  * disappear when the disk is mounted again. */
-enum error lost_directory_restore(const char *path, dev_t device, struct reason *why) MUST_USE;
+enum error lost_directory_restore(const char *path, dev_t device, struct reason *why);
 
 #endif

@@ -53,9 +53,9 @@ void unpack_digest(struct unpacker *in, struct digest *out);
 void unpack_skip(struct unpacker *in);
 /* Skip the next value and return its bytes, for another part of the tree to decode. */
 struct bytes unpack_raw(struct unpacker *in);
-enum error unpack_status(const struct unpacker *in) MUST_USE;
+enum error unpack_status(const struct unpacker *in);
 /* OK if no read failed and nothing is left. ERROR_INVALID otherwise. */
-enum error unpack_end(const struct unpacker *in) MUST_USE;
+enum error unpack_end(const struct unpacker *in);
 
 /* NOLINTBEGIN(bugprone-macro-parentheses): item is the name of a variable. */
 /* A loop over a packed array (see unpack_items()). bool next(struct unpacker *, TYPE *item) reads

@@ -14,6 +14,6 @@
 bool page_cache_holds(int fd, uint64_t offset, size_t size);
 /* Read the range (blocking) and discard it, which leaves it in the page cache. ERROR_IO;
  * ERROR_CORRUPT when the file ends earlier. */
-enum error page_cache_load(int fd, uint64_t offset, size_t size, struct reason *why) MUST_USE;
+enum error page_cache_load(int fd, uint64_t offset, size_t size, struct reason *why);
 
 #endif

@@ -13,7 +13,7 @@
 
 /* ERROR_INVALID: empty or over PASSWORD_SIZE_MAX. */
 enum error password_hash(struct bytes password, const uint8_t salt[PASSWORD_SALT_SIZE],
-                         uint8_t hash[PASSWORD_HASH_SIZE]) MUST_USE;
+                         uint8_t hash[PASSWORD_HASH_SIZE]);
 /* Compares in constant time. */
 bool password_hash_equal(const uint8_t a[PASSWORD_HASH_SIZE], const uint8_t b[PASSWORD_HASH_SIZE]);
 /* The same for texts; the time shows only their sizes. */

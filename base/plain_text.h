@@ -13,13 +13,13 @@ void plain_text_decode(struct buffer *text);
 /* durable_read() and plain_text_decode(): for every file that a person gives to a node. Such a file
  * may hang, so an event loop must not call this, but use node/core/files/operator_file.h. */
 enum error plain_text_read(const char *directory, const char *name, size_t limit,
-                           struct buffer *out, struct reason *why) MUST_USE;
+                           struct buffer *out, struct reason *why);
 
 /* Leave out a byte-order mark at the start of text. ERROR_INVALID for UTF-16 that was not decoded,
  * and for binary data. */
-enum error plain_text(struct bytes *text, struct reason *why) MUST_USE;
+enum error plain_text(struct bytes *text, struct reason *why);
 
 /* The same, but only the first line, without its "\n" or "\r\n". */
-enum error plain_text_line(struct bytes *text, struct reason *why) MUST_USE;
+enum error plain_text_line(struct bytes *text, struct reason *why);
 
 #endif

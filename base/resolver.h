@@ -32,11 +32,10 @@ socklen_t ip_address_size(const union ip_address *address);
  * has no route to are left out, unless there are no others. This never waits. ERROR_BUSY: ask again
  * in some milliseconds. That lasts up to a minute for the first lookup of a name, and up to half a
  * second if its last answer is old. ERROR_TIMEOUT, ERROR_UNAVAILABLE. */
-enum error resolver_find(const char *host, unsigned port, struct resolved *out,
-                         struct reason *why) MUST_USE;
+enum error resolver_find(const char *host, unsigned port, struct resolved *out, struct reason *why);
 /* The same, but it waits instead of returning ERROR_BUSY. */
 enum error resolver_find_waiting(const char *host, unsigned port, struct resolved *out,
-                                 struct reason *why) MUST_USE;
+                                 struct reason *why);
 
 /* A node calls this every second or so. It keeps the answers for rarely used names up to date. */
 void resolver_refresh(void);
@@ -46,9 +45,9 @@ void resolver_refresh(void);
 /* "node-2.example:5100" gives "10.0.0.2:5100"; an address without a name is copied. This never
  * waits, and returns the last address even if the name has vanished since. ERROR_BUSY: the first
  * lookup is under way. ERROR_TIMEOUT, ERROR_UNAVAILABLE, ERROR_INVALID. */
-enum error resolver_get(const char *address, char out[RESOLVED_MAX], struct reason *why) MUST_USE;
+enum error resolver_get(const char *address, char out[RESOLVED_MAX], struct reason *why);
 /* The same, but it waits instead of returning ERROR_BUSY. */
-enum error resolver_wait(const char *address, char out[RESOLVED_MAX], struct reason *why) MUST_USE;
+enum error resolver_wait(const char *address, char out[RESOLVED_MAX], struct reason *why);
 /* Report that the address from resolver_get() does not answer: switches to the name's next address,
  * if it has several, and soon looks the name up again. */
 void resolver_expire(const char *address);

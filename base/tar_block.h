@@ -18,7 +18,7 @@ bool tar_block_sum_is_right(const uint8_t *block);
 /* The type of the entry, such as '0' for a file. */
 uint8_t tar_block_type(const uint8_t *block);
 /* The size of the content in bytes, which is less than 2^60. False: it is not a number. */
-bool tar_block_size(const uint8_t *block, uint64_t *out) MUST_USE;
+[[nodiscard]] bool tar_block_size(const uint8_t *block, uint64_t *out);
 /* The path in the block itself, which an extended header before it may replace. */
 void tar_block_path(const uint8_t *block, char out[TAR_BLOCK_PATH_MAX + 1]);
 /* The target of a link, borrowed from the block. */

@@ -32,8 +32,7 @@ struct answer_form {
  * row, member is NULL. */
 const struct answer_form *answer_form_of(const char *method, const char *path);
 /* Is body a successful answer of this form? ERROR_INVALID with a sentence. */
-enum error answer_check(const struct answer_form *form, const json_t *body,
-                        struct reason *why) MUST_USE;
+enum error answer_check(const struct answer_form *form, const json_t *body, struct reason *why);
 /* Append the position of the page after this one, encoded for a query. False: this is the last. */
 bool answer_next(const struct answer_form *form, const json_t *page, struct buffer *out);
 /* Add the items, the numbers in "coverage" and "totals", and the position of a later page to all,

@@ -12,9 +12,9 @@ struct cli_client;
 
 /* Start a run, and wait for its end. verb: "verify", "prune" or "take-over". Takes over body.
  * *out is the run's report, which the caller releases, also after an error. */
-int cli_bucket_run(const struct cli_client *client, const char *verb, json_t *body,
-                   json_t **out) MUST_USE;
+[[nodiscard]] int cli_bucket_run(const struct cli_client *client, const char *verb, json_t *body,
+                                 json_t **out);
 /* Wait until no run is under way, because the leader refuses a second one. */
-int cli_bucket_await_idle(const struct cli_client *client) MUST_USE;
+[[nodiscard]] int cli_bucket_await_idle(const struct cli_client *client);
 
 #endif

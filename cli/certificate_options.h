@@ -18,10 +18,10 @@ struct cli_certificate {
 
 /* Checks that both options or neither are given, and only for an installed node. Returns CLI_OK, or
  * CLI_USAGE after a message. */
-int cli_certificate_check(const struct cli_certificate *given, bool is_installed) MUST_USE;
+[[nodiscard]] int cli_certificate_check(const struct cli_certificate *given, bool is_installed);
 /* If the options were given, passes them to installed_use_certificate(), and returns its error. */
 enum error cli_certificate_use(const struct cli_certificate *given, struct installed *node,
-                               bool is_dry_run, struct reason *why) MUST_USE;
+                               bool is_dry_run, struct reason *why);
 /* Prints the options, if they were given, as the continuation of a shell command. */
 void cli_certificate_print(const struct cli_certificate *given);
 

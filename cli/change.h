@@ -41,7 +41,7 @@ struct cli_change {
 
 /* Returns the exit code. -o json prints the answer of the request, or {"changes": [...]} if it has
  * none or this is a dry run. */
-int cli_change(const struct cli_args *args, const struct cli_change *change) MUST_USE;
+[[nodiscard]] int cli_change(const struct cli_args *args, const struct cli_change *change);
 
 /* For changes with a preview of their own, or with several requests. */
 
@@ -51,13 +51,13 @@ bool cli_needs_dry_run(const struct cli_args *args);
  * caller then first shows on stderr what would be lost. */
 bool cli_asks(const struct cli_args *args);
 /* CLI_OK: go on. CLI_FAILED, after a message: the answer was not yes. */
-int cli_confirm(const struct cli_args *args, const char *question) MUST_USE;
+[[nodiscard]] int cli_confirm(const struct cli_args *args, const char *question);
 /* Print a list of sentences on stderr. */
 void cli_print_warnings(const json_t *warnings);
 /* The server's dry run of this call, whose body stays the caller's: {"changes": [...]}. Errors as
  * for cli_fetch(). */
-int cli_dry_run(const struct cli_client *client, const struct cli_call *call,
-                json_t **out) MUST_USE;
+[[nodiscard]] int cli_dry_run(const struct cli_client *client, const struct cli_call *call,
+                              json_t **out);
 /* Only the warnings of that dry run, such as the gates and votes that could no longer pass. The
  * caller owns the list. NULL, without a message: there are none, or the server has no dry run. */
 json_t *cli_preview_warnings(const struct cli_client *client, const struct cli_call *call);

@@ -188,7 +188,7 @@ static int transport_failed(const struct cli_client *client, const struct cli_ca
     if (http->code == CURLE_SSL_CACERT_BADFILE) {
         bool is_wrong_file = client->ca_file != NULL && cli_is_regular(client->ca_file);
 
-        (void)fail(why, ERROR_UNAVAILABLE, "the trusted CAs cannot be read: %s", text);
+        reason_set(why, "the trusted CAs cannot be read: %s", text);
         return report(call, is_wrong_file ? CLI_USAGE : CLI_FAILED, why);
     }
     /* libcurl's text would have the time of the last short try, and not that of the search. */
@@ -196,11 +196,11 @@ static int transport_failed(const struct cli_client *client, const struct cli_ca
         text = "none of its addresses accepted a connection in time";
     }
     cli_proxy_hint(client->server, proxy);
-    (void)fail(
-        why, ERROR_UNAVAILABLE, "%s %s: %s%s%s", client->server, blocking_symptom(http), text,
-        nobody && client->is_implied ? "; to use another node or registry, run: caisson login HOST"
-                                     : advice(http->code, text),
-        proxy);
+    reason_set(why, "%s %s: %s%s%s", client->server, blocking_symptom(http), text,
+               nobody && client->is_implied
+                   ? "; to use another node or registry, run: caisson login HOST"
+                   : advice(http->code, text),
+               proxy);
     return report(call, nobody ? CLI_NO_QUORUM : CLI_FAILED, why);
 }
 
@@ -209,9 +209,8 @@ static int unreadable(const struct cli_client *client, const struct cli_call *ca
 {
     json_decref(reply->body);
     reply->body = NULL;
-    (void)fail(&reply->why, ERROR_INVALID, "the response from %s to %s %.*s cannot be read: %s%s",
-               client->server, call->method, (int)strcspn(call->path, "?"), call->path, text,
-               reply->proxy);
+    reason_set(&reply->why, "the response from %s to %s %.*s cannot be read: %s%s", client->server,
+               call->method, (int)strcspn(call->path, "?"), call->path, text, reply->proxy);
     return report(call, CLI_FAILED, &reply->why);
 }
 
@@ -412,7 +411,7 @@ static int ask(const struct asking *asking, const struct cli_client *client,
     if (asking->uses_login) {
         at.server = url;
         if (!cli_failover_target(client->server, url)) {
-            (void)fail(&reply->why, ERROR_UNAVAILABLE, CLI_UNPROVEN, url);
+            reason_set(&reply->why, CLI_UNPROVEN, url);
             return report(call, CLI_NO_QUORUM, &reply->why);
         }
     }

@@ -41,7 +41,7 @@ struct cli_client {
         CLI_OPTION("--ca-file", (client).ca_file)
 /* Fills in the remaining fields (cli/server.h), and prompts for a missing password. Call this
  * after the options are set. Returns CLI_OK, or prints a message and returns CLI_USAGE. */
-int cli_client_ready(struct cli_client *client) MUST_USE;
+[[nodiscard]] int cli_client_ready(struct cli_client *client);
 
 /* Returns the password from the password file, otherwise from CAISSON_PASSWORD, otherwise an empty
  * string. The caller must wipe and free() it. On failure, prints a message and returns NULL. */
@@ -100,34 +100,35 @@ struct cli_reply {
  * `caisson login` stored for this server. Returns CLI_OK if the server rejected the request, or
  * sent a 2xx response in the format of the route. Otherwise it prints a message and returns
  * CLI_NO_QUORUM if there was no response, or CLI_FAILED. Call cli_reply_release() in every case. */
-int cli_request(const struct cli_client *client, const struct cli_call *call,
-                struct cli_reply *reply) MUST_USE;
+[[nodiscard]] int cli_request(const struct cli_client *client, const struct cli_call *call,
+                              struct cli_reply *reply);
 /* Returns CLI_OK for a 2xx response. Otherwise prints the errors in the response (OCI format)
  * and returns CLI_BLOCKED for 403, 412 and 423, CLI_CONFLICT for 409, CLI_NO_QUORUM for 503,
  * CLI_USAGE for 400 with blames_input, or CLI_FAILED. If a change only waits for a vote
  * (api_waiting_json()), it prints that message and returns CLI_WAITING. */
-int cli_reply_check(const struct cli_reply *reply) MUST_USE;
+[[nodiscard]] int cli_reply_check(const struct cli_reply *reply);
 /* Calls cli_request() and cli_reply_check(), for a request that must succeed. The caller
  * releases the reply only after CLI_OK. */
-int cli_send(const struct cli_client *client, const struct cli_call *call,
-             struct cli_reply *reply) MUST_USE;
+[[nodiscard]] int cli_send(const struct cli_client *client, const struct cli_call *call,
+                           struct cli_reply *reply);
 /* Like cli_send(), but returns only the body, which the caller must release with json_decref().
  * *out is NULL unless the result is CLI_OK. Pass NULL for out to discard the body. */
-int cli_fetch(const struct cli_client *client, const struct cli_call *call, json_t **out) MUST_USE;
+[[nodiscard]] int cli_fetch(const struct cli_client *client, const struct cli_call *call,
+                            json_t **out);
 /* Print the body of a reply, as cli_print_data() does. */
 void cli_reply_print(const struct cli_reply *reply);
 void cli_reply_release(struct cli_reply *reply);
 /* Sends the request, checks the reply, and prints the body, either as JSON (-o json) or with
  * print. If print is NULL, nothing is printed in its place. For both output formats, judge
  * derives the exit code from the body. If judge is NULL, success returns CLI_OK. */
-int cli_show(const struct cli_client *client, const struct cli_call *call,
-             void (*print)(const json_t *body), int (*judge)(const json_t *body)) MUST_USE;
+[[nodiscard]] int cli_show(const struct cli_client *client, const struct cli_call *call,
+                           void (*print)(const json_t *body), int (*judge)(const json_t *body));
 /* Calls cli_show() for a GET request, without a judge function. */
-int cli_get(const struct cli_client *client, const char *path,
-            void (*print)(const json_t *body)) MUST_USE;
+[[nodiscard]] int cli_get(const struct cli_client *client, const char *path,
+                          void (*print)(const json_t *body));
 /* Like cli_fetch(), for a setting that is about to be changed. *out is an empty object if the
  * setting does not exist yet. */
-int cli_fetch_or_new(const struct cli_client *client, const char *path, json_t **out) MUST_USE;
+[[nodiscard]] int cli_fetch_or_new(const struct cli_client *client, const char *path, json_t **out);
 
 /* These functions add the value of an option to a body, but only if the option was given. That
  * includes "force", because members that run earlier versions do not know the field. */

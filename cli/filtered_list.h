@@ -16,9 +16,9 @@ struct cli_client;
 
 bool cli_filtered_list_is_cut(const json_t *answer);
 /* Returns CLI_FAILED after that message if the answer may lack entries, and otherwise CLI_OK. */
-int cli_filtered_list_check(const json_t *answer) MUST_USE;
+[[nodiscard]] int cli_filtered_list_check(const json_t *answer);
 /* Like cli_get(), but an incomplete list is followed by that message and exit code. */
-int cli_filtered_list_get(const struct cli_client *client, const char *path,
-                          void (*print)(const json_t *answer)) MUST_USE;
+[[nodiscard]] int cli_filtered_list_get(const struct cli_client *client, const char *path,
+                                        void (*print)(const json_t *answer));
 
 #endif

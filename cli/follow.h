@@ -16,6 +16,6 @@ struct cli_follow {
 };
 
 /* Returns an exit code, after a message if it is not CLI_OK. */
-int cli_follow(const struct cli_follow *follow) MUST_USE;
+[[nodiscard]] int cli_follow(const struct cli_follow *follow);
 
 #endif

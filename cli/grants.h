@@ -12,11 +12,11 @@ struct cli_table;
 /* ACTIONS:PATTERN texts as the API's bindings. NULL after a message. The caller owns the list. */
 json_t *cli_grants_read(const char *const *texts, size_t n);
 /* The same as a member of body, if the list is not empty. CLI_OK, or CLI_USAGE after a message. */
-int cli_add_grants(json_t *body, const char *key, const struct cli_list *list) MUST_USE;
+[[nodiscard]] int cli_add_grants(json_t *body, const char *key, const struct cli_list *list);
 /* Set the "bindings" of body to those of current, without `less` and with `more`; not if both are
  * empty. CLI_OK, or an exit code after a message: current must have all of `less`. */
-int cli_grants_edit(json_t *body, const json_t *current, const struct cli_list *more,
-                    const struct cli_list *less) MUST_USE;
+[[nodiscard]] int cli_grants_edit(json_t *body, const json_t *current, const struct cli_list *more,
+                                  const struct cli_list *less);
 /* What the "bindings" of current allow for a pattern, and those of body no longer, as texts;
  * nothing if body has none. The caller owns the list. */
 json_t *cli_grants_lost(const json_t *current, const json_t *body);

@@ -20,9 +20,10 @@ struct cli_id_kind {
 json_t *cli_id_matches(const json_t *list, const char *key, const char *text);
 /* CLI_OK if text has exactly one match. Else a message, and CLI_FAILED for none, or CLI_USAGE for
  * several, which it lists. */
-int cli_id_check(const struct cli_id_kind *kind, const char *text, const json_t *matches) MUST_USE;
+[[nodiscard]] int cli_id_check(const struct cli_id_kind *kind, const char *text,
+                               const json_t *matches);
 /* Both steps. *out is borrowed from the list, and NULL unless the result is CLI_OK. */
-int cli_id_find(const struct cli_id_kind *kind, const json_t *list, const char *text,
-                json_t **out) MUST_USE;
+[[nodiscard]] int cli_id_find(const struct cli_id_kind *kind, const json_t *list, const char *text,
+                              json_t **out);
 
 #endif

@@ -29,31 +29,31 @@ struct cli_image {
 
 /* Yields a whole digest. The repository is known if it was named, or if a prefix was looked up and
  * only one has the image. */
-int cli_image_read(const struct cli_client *client, const char *text,
-                   struct cli_image *out) MUST_USE;
+[[nodiscard]] int cli_image_read(const struct cli_client *client, const char *text,
+                                 struct cli_image *out);
 /* The same, and the repository, too: CLI_USAGE if none was named and several have the image. */
-int cli_image_locate(const struct cli_client *client, const char *text,
-                     struct cli_image *out) MUST_USE;
+[[nodiscard]] int cli_image_locate(const struct cli_client *client, const char *text,
+                                   struct cli_image *out);
 /* For requests that take a tag as well: like cli_image_locate(), but a tag is not looked up, so the
  * digest may be "". */
-int cli_image_name(const struct cli_client *client, const char *text,
-                   struct cli_image *out) MUST_USE;
+[[nodiscard]] int cli_image_name(const struct cli_client *client, const char *text,
+                                 struct cli_image *out);
 /* Like cli_image_read(), for an image that may be yet to come: if its tag does not exist, the
  * digest is "". */
-int cli_image_try(const struct cli_client *client, const char *text,
-                  struct cli_image *out) MUST_USE;
+[[nodiscard]] int cli_image_try(const struct cli_client *client, const char *text,
+                                struct cli_image *out);
 
 /* Only take the text apart, without a request. It begins with a repository, which may stand alone.
  * The digest has its algorithm, but may be a prefix. */
-int cli_image_split(const struct cli_client *client, const char *text,
-                    struct cli_image *out) MUST_USE;
+[[nodiscard]] int cli_image_split(const struct cli_client *client, const char *text,
+                                  struct cli_image *out);
 /* The same for a text without a host. False, without a message: it has none of the forms. */
-bool cli_image_parse(const char *text, struct cli_image *out) MUST_USE;
+[[nodiscard]] bool cli_image_parse(const char *text, struct cli_image *out);
 /* Make such a prefix whole, among the repository's images and those that it has lost. */
-int cli_image_recall(const struct cli_client *client, struct cli_image *image) MUST_USE;
+[[nodiscard]] int cli_image_recall(const struct cli_client *client, struct cli_image *image);
 /* For released spellings that left it to the server to refuse a malformed name: their exit code,
  * from the one that a function above gave for the text. */
-int cli_image_exit(const struct cli_client *client, const char *text, int code) MUST_USE;
+[[nodiscard]] int cli_image_exit(const struct cli_client *client, const char *text, int code);
 
 /* "dev/web:1.0", or without a tag "dev/web@sha256:4f53cda18c2b", for sentences. The storage lasts
  * until the end of the enclosing block. */

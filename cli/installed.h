@@ -25,29 +25,28 @@ struct installed {
 
 /* path: NULL for INSTALLED_CONFIG. ERROR_NOT_FOUND: the file does not exist; ERROR_DENIED: this
  * user may not change it; ERROR_INVALID. */
-enum error installed_open(struct installed *node, const char *path, struct reason *why) MUST_USE;
+enum error installed_open(struct installed *node, const char *path, struct reason *why);
 
 /* Calls data_state_read() as the node's user. *out borrows from node. */
 void installed_data_state(const struct installed *node, struct data_state *out);
 /* Calls catalog_peek() for the member, whether the node runs or not.
  * ERROR_UNAVAILABLE also if the catalog is empty although the registry is not new. */
 enum error installed_peek(const struct installed *node, const struct data_state *data_state,
-                          struct catalog_peek *peek, struct reason *why) MUST_USE;
+                          struct catalog_peek *peek, struct reason *why);
 /* Returns OK if the member is a registry as the package creates it, so that nothing is lost with
  * it. ERROR_EXISTS: it is in use, and why says what it has, without advice. Other errors mean that
  * this is not known. */
 enum error installed_check_unused(const struct installed *node, const struct data_state *data_state,
-                                  struct reason *why) MUST_USE;
+                                  struct reason *why);
 /* The same, but any change by a client counts as use, even a setting or a new password. */
 enum error installed_check_untouched(const struct installed *node,
-                                     const struct data_state *data_state,
-                                     struct reason *why) MUST_USE;
+                                     const struct data_state *data_state, struct reason *why);
 
 /* The path of the file with the first password of 'admin', which the package wrote. False: there is
  * none. */
 bool installed_password(const struct installed *node, char path[PATH_MAX]);
 enum error installed_password_write(const struct installed *node, const char *password,
-                                    struct reason *why) MUST_USE;
+                                    struct reason *why);
 /* That file belongs to a registry, and is removed with it. Set it aside before the registry is
  * replaced, so that a later attempt does not confuse it with the new cluster's own file. Put it
  * back if the attempt fails, and forget it if one succeeds. */

@@ -29,17 +29,17 @@ struct installed_plan {
  * metrics_login unless TLS is on already. The paths are borrowed until then. ERROR_EXISTS: the
  * configuration names another source of certificates. Other errors: the files cannot be used. */
 enum error installed_use_certificate(struct installed *node, const char *certificate,
-                                     const char *key, struct reason *why) MUST_USE;
+                                     const char *key, struct reason *why);
 /* Checks that installed_configure() could carry out the plan, and changes nothing. */
 enum error installed_plan(const struct installed *node, struct installed_plan *plan,
-                          struct reason *why) MUST_USE;
+                          struct reason *why);
 /* Calls installed_plan() for a new member, and initializes files for it. The member gets the name
  * in the plan, or else the configured one, that of `old`, or the machine's, and the plan then has
  * that name. It keeps the ports of old, which may be NULL. */
 enum error installed_plan_member(const struct installed *node, const struct node_identity *old,
                                  struct installed_plan *plan, struct cluster_files *files,
-                                 struct reason *why) MUST_USE;
+                                 struct reason *why);
 enum error installed_configure(const struct installed *node, const struct installed_plan *plan,
-                               struct reason *why) MUST_USE;
+                               struct reason *why);
 
 #endif

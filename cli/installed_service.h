@@ -40,10 +40,10 @@ struct installed_change {
  * ERROR_TIMEOUT if the service does not answer, or ERROR_UNAVAILABLE if it does not become ready.
  */
 enum error installed_change(const struct installed *node, struct installed_change *change,
-                            struct reason *why) MUST_USE;
+                            struct reason *why);
 /* For a node that runs, and whose configuration stays: installs any new certificate without a
  * restart, and waits until the node is ready and serves it. Errors are as above. */
 enum error installed_refresh(const struct installed *node, const struct installed_plan *plan,
-                             uint64_t ready_ms, struct reason *why) MUST_USE;
+                             uint64_t ready_ms, struct reason *why);
 
 #endif

@@ -18,7 +18,7 @@ struct cli_column;
  * needs one more than it shows, to know that there are others. */
 size_t cli_limit_default(void);
 /* Set *most to the number of items to read. CLI_OK, or CLI_USAGE after a message. */
-int cli_limit_read(const char *limit, size_t *most) MUST_USE;
+[[nodiscard]] int cli_limit_read(const char *limit, size_t *most);
 
 /* The number of the list's items to show. */
 size_t cli_limit_rows(const json_t *list, const char *limit);

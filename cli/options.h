@@ -12,7 +12,7 @@ struct cli_option;
 
 /* Run a command with this command line, and return its exit code. argv[0] is its last word.
  * Options are "--name value" or "--name=value", and "--" ends them. Reorders argv. */
-int cli_start(const struct cli_command *command, int argc, char **argv) MUST_USE;
+[[nodiscard]] int cli_start(const struct cli_command *command, int argc, char **argv);
 /* For commands with further checks: print the hint of their arity, and return CLI_USAGE. */
 int cli_usage(const struct cli_args *args);
 

@@ -10,11 +10,11 @@
 
 extern const struct cli_option cli_output_options[];
 /* After the options are set. CLI_OK, or CLI_USAGE after a message. */
-int cli_output_ready(void) MUST_USE;
+[[nodiscard]] int cli_output_ready(void);
 /* For an action with formats of its own. Its rows for -o and --output hide the common ones, and it
  * passes their value (or NULL) on. own: its formats, for the check and its message: "text, html".
  * Returns like cli_output_ready(). */
-int cli_output_take(const char *format, const char *own) MUST_USE;
+[[nodiscard]] int cli_output_take(const char *format, const char *own);
 
 /* -o json or -o yaml: stdout gets one call of cli_print_data(), and nothing else. */
 bool cli_wants_data(void);

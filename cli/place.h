@@ -31,11 +31,11 @@ bool cli_place_is_empty(const struct cli_place *place);
  * both cluster ports, sets the address to the one that reaches the peer. place then
  * borrows host. Errors are those of own_address_towards(). */
 enum error cli_place_towards(struct cli_place *place, const char *peer, char host[HOST_MAX],
-                             struct reason *why) MUST_USE;
+                             struct reason *why);
 /* Check the values as the configuration file does, and copy them into files, which is always
  * initialized. ERROR_INVALID. */
 enum error cli_place_files(const struct cli_place *place, struct cluster_files *files,
-                           struct reason *why) MUST_USE;
+                           struct reason *why);
 /* Returns true if a node that replaces `old` on this machine can have its host, to reach the peer.
  * peer may be NULL, and then stands for another machine. */
 bool cli_place_keeps_host(const struct node_identity *old, const char *peer);
@@ -49,6 +49,6 @@ void cli_place_warn_of_ports(const struct cluster_files *files);
 void cli_place_print_start(const struct cluster_files *files);
 
 /* Parse a duration: "90s", "30m", "24h", "7d", or "0". Errors are those of duration_parse(). */
-enum error cli_parse_duration(const char *text, uint64_t *ms, struct reason *why) MUST_USE;
+enum error cli_parse_duration(const char *text, uint64_t *ms, struct reason *why);
 
 #endif

@@ -14,6 +14,6 @@ struct cli_args;
 void cli_preview_print(json_t *changes);
 /* Show the changes (cli/difference.h) for --dry-run, or else before the question (NULL: none), if
  * the command asks. CLI_OK: unless this is a dry run, go on. */
-int cli_preview(const struct cli_args *args, json_t *changes, const char *question) MUST_USE;
+[[nodiscard]] int cli_preview(const struct cli_args *args, json_t *changes, const char *question);
 
 #endif

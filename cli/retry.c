@@ -11,14 +11,14 @@ void cli_describe_failure(const struct blocking *http, struct bytes body, struct
     char line[REPLY_LINE_MAX] = "";
 
     if (http->code != CURLE_OK) {
-        (void)fail(out, ERROR_UNAVAILABLE, "%s: %s", blocking_symptom(http), blocking_error(http));
+        reason_set(out, "%s: %s", blocking_symptom(http), blocking_error(http));
         return;
     }
     if (http->status >= 400) { /* Any other response may contain the secret that was requested. */
         reply_line(body, line);
     }
-    (void)fail(out, ERROR_PEER, "responded with status %ld%s%s", http->status,
-               line[0] != '\0' ? ": " : "", line);
+    reason_set(out, "responded with status %ld%s%s", http->status, line[0] != '\0' ? ": " : "",
+               line);
 }
 
 bool cli_awaits_retry(struct retry *retry, const char *service, const struct blocking *http,

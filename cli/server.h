@@ -21,7 +21,7 @@ const char *cli_server_named(const char *named);
  * and the client does not ignore logins. A client without a CA file gets that of the login. An
  * implied server that is the installed node is trusted as cli/own_node.h says. The texts last
  * until the next call. CLI_OK, or CLI_USAGE after a message. */
-int cli_server_find(struct cli_client *client) MUST_USE;
+[[nodiscard]] int cli_server_find(struct cli_client *client);
 
 /* Make the key's server the default. is_stored: the key is in docker's file, which other programs
  * write, too. CLI_OK, or an exit code after a message, as for the next. */

@@ -20,11 +20,11 @@ struct service_user {
 bool service_user_has_unit(const char *config_file);
 /* The owner of the node's files (file_modes_owner()). */
 enum error service_user_of_files(const char *directory, struct service_user *out,
-                                 struct reason *why) MUST_USE;
+                                 struct reason *why);
 /* The same for the package's service. A new disk belongs to root, and then it is the package's
  * account. */
 enum error service_user_of_package(const char *directory, struct service_user *out,
-                                   struct reason *why) MUST_USE;
+                                   struct reason *why);
 /* The user that would start the node. Without the package, only an existing key tells that this is
  * not the caller. */
 struct service_user service_user_of_start(const struct config *config);
@@ -34,6 +34,6 @@ void service_user_enter(struct service_user user);
 void service_user_leave(void);
 /* Gives the directory and all files in it to the user. It follows no symbolic link inside. */
 enum error service_user_hand_over(struct service_user user, const char *directory,
-                                  struct reason *why) MUST_USE;
+                                  struct reason *why);
 
 #endif

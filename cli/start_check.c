@@ -76,7 +76,7 @@ static void warn_of_other_name(const struct config *config, struct start_check *
     /* Only the name matters here, and a check must not wait for a name server. */
     if (config_can_join(config) && config_set(&joining, "address", "127.0.0.1", &why) == OK &&
         (cluster_complete_config(&joining, NULL, &why) != OK || strcmp(joining.name, name) != 0)) {
-        (void)fail(&check->warning, ERROR_INVALID,
+        reason_set(&check->warning,
                    "after the loss of its disk, this node would not join again as %s: add the line "
                    "`name: %s` to its configuration",
                    name, name);
@@ -99,7 +99,7 @@ static enum error check_member(const struct config *config, struct start_check *
     if (data_state->kind == DATA_MEMBER) {
         warn_of_other_name(config, check);
     } else if (cluster_joins_again(config, data_state)) {
-        (void)fail(&check->warning, data_state->error,
+        reason_set(&check->warning,
                    "%.400s. When it starts, the node joins again, if the other nodes have a quorum",
                    data_state->finding.text);
     } else {
@@ -152,8 +152,8 @@ enum error start_check_run(const struct config *config, struct start_check *out,
     *why = port;
     out->advice = (struct reason){""};
     if (of_ports != ERROR_BUSY && data_state->kind == DATA_MEMBER) {
-        (void)fail(
-            &out->advice, of_ports,
+        reason_set(
+            &out->advice,
             "If the address of this machine has changed, run `caisson node move`, or correct "
             "the configuration");
     }

@@ -18,9 +18,9 @@ struct start_check {
 /* Looks at the files as the node's user (cli/service_user.h). It also returns OK while the node
  * runs. ERROR_NOT_FOUND: there is no node yet; ERROR_BUSY: a port is in use. */
 enum error start_check_run(const struct config *config, struct start_check *out,
-                           struct reason *why) MUST_USE;
+                           struct reason *why);
 /* Checks that a node with this identity could open all its listeners now. */
 enum error start_check_ports(const struct config *config, const struct node_identity *identity,
-                             struct reason *why) MUST_USE;
+                             struct reason *why);
 
 #endif

@@ -131,15 +131,15 @@ struct consensus_options {
  * process uses them, or ERROR_CORRUPT for damage other than a torn last write, in which case the
  * reason names the file. May also return ERROR_FOREIGN or ERROR_IO. */
 enum error consensus_open(const struct consensus_options *options, struct consensus **out,
-                          struct reason *why) MUST_USE;
+                          struct reason *why);
 /* Makes this member the only voter of a new cluster. Call it directly after consensus_open().
  * Returns ERROR_EXISTS unless the directory is empty. */
-enum error consensus_bootstrap(struct consensus *consensus, struct reason *why) MUST_USE;
+enum error consensus_bootstrap(struct consensus *consensus, struct reason *why);
 /* Replays the log and starts to participate in the cluster. If the newest snapshot is ahead of
  * the machine, the machine is restored from it. Returns ERROR_CORRUPT if the log cannot be
  * replayed or ends before the machine's last applied entry. Returns ERROR_DENIED if the member is
  * excluded for good (raft/exclusion.h). */
-enum error consensus_start(struct consensus *consensus, struct reason *why) MUST_USE;
+enum error consensus_start(struct consensus *consensus, struct reason *why);
 /* Stops the member. A leader first transfers its leadership, for at most one election timeout.
  * Waiting calls fail with ERROR_CANCELED, and connections and files are closed. The loop then
  * calls closed_cb, after which consensus is invalid. */
@@ -273,14 +273,12 @@ void consensus_name_members(struct consensus *consensus,
  * health_is_sick()). An id of 0 prefers a voter that is to keep its vote. May return
  * ERROR_NOT_FOUND or ERROR_UNAVAILABLE. The transfer is asynchronous, and consensus_status() shows
  * its outcome. */
-enum error consensus_transfer(struct consensus *consensus, uint64_t id,
-                              struct reason *why) MUST_USE;
+enum error consensus_transfer(struct consensus *consensus, uint64_t id, struct reason *why);
 /* Like consensus_transfer(), for a request by an operator. If the other member does not take
  * over in time, as on a busy machine, this leader retries for some seconds. */
-enum error consensus_hand_over(struct consensus *consensus, uint64_t id,
-                               struct reason *why) MUST_USE;
+enum error consensus_hand_over(struct consensus *consensus, uint64_t id, struct reason *why);
 /* Takes a snapshot now instead of at the threshold. May return ERROR_BUSY. */
-enum error consensus_snapshot(struct consensus *consensus) MUST_USE;
+enum error consensus_snapshot(struct consensus *consensus);
 
 enum consensus_role { ROLE_FOLLOWER, ROLE_CANDIDATE, ROLE_LEADER, ROLE_LEARNER, ROLE_STOPPED };
 

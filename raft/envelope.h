@@ -27,6 +27,6 @@ struct envelope {
 /* Append the bytes of an entry to out, whose limit is at least ENVELOPE_SIZE_MAX + the aim. */
 void envelope_encode(struct buffer *out, const struct envelope *envelope);
 /* ERROR_UNSUPPORTED: an unknown version. ERROR_CORRUPT: not an envelope. */
-enum error envelope_decode(struct bytes entry, struct envelope *out) MUST_USE;
+enum error envelope_decode(struct bytes entry, struct envelope *out);
 
 #endif

@@ -51,7 +51,7 @@ static void read_finding(const char *path, enum exclusion kind, struct reason *f
     bool is_read = durable_read("", path, sizeof finding->text, &text, NULL) == OK &&
                    text.size > 0 && kind != EXCLUSION_CONTRADICTED;
 
-    (void)fail(finding, ERROR_DENIED, "%s", is_read ? buffer_string(&text) : kinds[kind].finding);
+    reason_set(finding, "%s", is_read ? buffer_string(&text) : kinds[kind].finding);
     buffer_release(&text);
 }
 

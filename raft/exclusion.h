@@ -38,12 +38,13 @@ bool exclusion_is_provisional(enum exclusion kind);
 enum exclusion exclusion_read(const char *directory, struct reason *finding);
 /* finding is a sentence without advice, or NULL for the usual one of this kind. */
 enum error exclusion_store(const char *directory, enum exclusion kind, const char *finding,
-                           struct reason *why) MUST_USE;
+                           struct reason *why);
 /* Removes a provisional exclusion, if there is one. */
 void exclusion_lift(const char *directory, enum exclusion kind);
 /* Stores the exclusion, and ends the process with the finding and the owner's advice. */
-[[gnu::format(printf, 3, 4)]] [[noreturn]] void
-exclusion_stop(const struct consensus *consensus, enum exclusion kind, const char *format, ...);
+[[noreturn, gnu::format(printf, 3, 4)]]
+void exclusion_stop(const struct consensus *consensus, enum exclusion kind, const char *format,
+                    ...);
 /* Calls exclusion_stop() for EXCLUSION_CONTRADICTED. */
 [[noreturn]] void exclusion_stop_contradicted(const struct consensus *consensus);
 

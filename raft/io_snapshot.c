@@ -199,7 +199,7 @@ static void *reader_open(void *data, struct bytes token, uint64_t *size, struct 
     uint64_t index, term;
 
     if (snapshot_token_parse(&buf, &index, &term) != OK) {
-        (void)fail(why, ERROR_INVALID, "not a valid snapshot token");
+        reason_set(why, "not a valid snapshot token");
         return NULL;
     }
     if (storage_snapshot_open(io->storage, index, term, &file, why) != OK) {
@@ -252,7 +252,7 @@ static void *incoming_create(void *data, const struct raft_install_snapshot *abo
 
     (void)size;
     if (!io->is_started || io->incoming != NULL || io->put != NULL) {
-        (void)fail(why, ERROR_BUSY, "another snapshot is being written or installed here");
+        reason_set(why, "another snapshot is being written or installed here");
         return NULL;
     }
     if (storage_incoming_begin(io->storage, about->last_index, about->last_term, why) != OK) {
@@ -299,7 +299,7 @@ static void incoming_finish_cb(struct storage_snapshot *work, enum error error, 
 
     incoming->status = error;
     if (error != OK) {
-        (void)fail(incoming->why, error, "%s", why);
+        reason_set(incoming->why, "%s", why);
     }
     uv_sem_post(&incoming->answered);
 }

@@ -22,6 +22,6 @@ struct peer_message {
 
 void peer_message_encode(struct buffer *out, const struct peer_message *message);
 /* ERROR_INVALID: malformed; do not use out. */
-enum error peer_message_decode(struct bytes body, struct peer_message *out) MUST_USE;
+enum error peer_message_decode(struct bytes body, struct peer_message *out);
 
 #endif

@@ -293,12 +293,12 @@ static void note_gaps(struct reading *reading, const struct log_salvaged *log)
     struct reason damage;
 
     if (log->loaded.n > 0 && log->loaded.start_index > snapshot + 1 && reading->too_new == 0) {
-        (void)fail(&damage, ERROR_CORRUPT,
+        reason_set(&damage,
                    "the log begins at entry %llu, but the snapshot before that entry is missing",
                    (unsigned long long)log->loaded.start_index);
         note_damage(reading, &damage);
     } else if (last > log->last_seen && last > snapshot) {
-        (void)fail(&damage, ERROR_CORRUPT, "the log ends before entry %llu, which was applied here",
+        reason_set(&damage, "the log ends before entry %llu, which was applied here",
                    (unsigned long long)last);
         note_damage(reading, &damage);
     }

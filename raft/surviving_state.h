@@ -47,7 +47,7 @@ struct surviving_state {
  * another member. ERROR_UNSUPPORTED: a newer version wrote it. ERROR_CORRUPT: not even the
  * beginning is readable. */
 enum error surviving_state_apply(const struct surviving_state_options *options,
-                                 struct surviving_state *out, struct reason *why) MUST_USE;
+                                 struct surviving_state *out, struct reason *why);
 
 struct surviving_state_founder {
     const char *directory; /* Without log/ and snapshots/. */
@@ -62,6 +62,6 @@ struct surviving_state_founder {
 /* Make the log of a new cluster: a snapshot of the machine, with this member as the one voter.
  * ERROR_FULL, ERROR_IO. */
 enum error surviving_state_bootstrap(const struct surviving_state_founder *founder,
-                                     struct reason *why) MUST_USE;
+                                     struct reason *why);
 
 #endif

@@ -334,8 +334,7 @@ static void on_timer(uv_timer_t *timer)
     } else if (stream->state == STREAM_CONNECTING || stream->state == STREAM_HANDSHAKE) {
         bool is_connected = stream->state == STREAM_HANDSHAKE;
 
-        (void)fail(&why, ERROR_TIMEOUT, "no %s within %llu ms%s",
-                   is_connected ? "TLS handshake" : "connection",
+        reason_set(&why, "no %s within %llu ms%s", is_connected ? "TLS handshake" : "connection",
                    (unsigned long long)stream->limit_ms,
                    is_connected && stream->connected_by_us ? ": " STREAM_STALLED : "");
         stream_fail(stream, ERROR_TIMEOUT, why.text);

@@ -89,7 +89,7 @@ void stream_accept(struct stream *stream, uv_loop_t *loop, uv_stream_t *listener
  * closes it once it is ready, and the other program normally notices nothing. */
 enum error stream_connect(struct stream *stream, uv_loop_t *loop, const char *address,
                           struct tls_context *tls, uint64_t expect, uint64_t connect_ms,
-                          const struct stream_events *events) MUST_USE;
+                          const struct stream_events *events);
 
 /* Stop and resume reading; a paused stream raises neither received nor ended. */
 void stream_pause(struct stream *stream);

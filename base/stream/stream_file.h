@@ -14,6 +14,6 @@ struct stream;
  * are not in the page cache (base/page_cache.h) block all its connections. ERROR_IO and
  * ERROR_CORRUPT (the file is too short) are faults of the file; the stream is unchanged. */
 enum error stream_send_file(struct stream *stream, int fd, uint64_t offset, size_t size,
-                            size_t *taken, struct reason *why) MUST_USE;
+                            size_t *taken, struct reason *why);
 
 #endif

@@ -12,11 +12,10 @@
 
 /* ERROR_INVALID with a sentence that names the accepted forms; ERROR_RANGE over most, which is the
  * limit of the caller's type and at least 1 PiB. */
-enum error byte_size_parse(struct bytes text, uint64_t most, uint64_t *size,
-                           struct reason *why) MUST_USE;
+enum error byte_size_parse(struct bytes text, uint64_t most, uint64_t *size, struct reason *why);
 /* The same without spaces and decimals: all that released versions take in a pipeline. */
 enum error byte_size_parse_first_forms(struct bytes text, uint64_t most, uint64_t *size,
-                                       struct reason *why) MUST_USE;
+                                       struct reason *why);
 /* "1.4 GiB", "873 B". */
 void byte_size_format(uint64_t size, char text[BYTE_SIZE_TEXT_MAX]);
 

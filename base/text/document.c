@@ -43,7 +43,7 @@ enum error document_check_members(const json_t *object, const char *place,
         append_names(allowed, list, sizeof list);
         append_names(others, list, sizeof list);
         meant = nearest_name(key, allowed, others);
-        (void)fail(why, ERROR_INVALID, "%s: unknown field \"%.64s\"; allowed here: %s%s%s%s", place,
+        reason_set(why, "%s: unknown field \"%.64s\"; allowed here: %s%s%s%s", place,
                    field_name(key), list, meant != NULL ? "; did you mean " : "",
                    meant != NULL ? field_name(meant) : "", meant != NULL ? "?" : "");
         reason_set_code(why, REASON_FIELD_UNKNOWN);

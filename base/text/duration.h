@@ -21,13 +21,12 @@ enum duration_rule {
 
 /* ERROR_INVALID with a sentence that names the accepted forms; ERROR_RANGE if it is too long. *ms
  * is unchanged after an error. */
-enum error duration_parse(struct bytes text, uint64_t *ms, struct reason *why) MUST_USE;
+enum error duration_parse(struct bytes text, uint64_t *ms, struct reason *why);
 /* The same under rules, a set of enum duration_rule. */
-enum error duration_parse_as(struct bytes text, unsigned rules, uint64_t *ms,
-                             struct reason *why) MUST_USE;
+enum error duration_parse_as(struct bytes text, unsigned rules, uint64_t *ms, struct reason *why);
 /* For settings with a unit in their name, such as drain_seconds: a bare number counts that unit,
  * and a duration must be a whole number of it. ERROR_INVALID, ERROR_RANGE. */
-enum error duration_parse_count(struct bytes text, uint64_t unit_ms, uint64_t *count) MUST_USE;
+enum error duration_parse_count(struct bytes text, uint64_t unit_ms, uint64_t *count);
 
 /* For people, "31h12m" or "4s": the two largest units that are not zero; "0s" for zero. */
 void duration_format(uint64_t ms, char text[DURATION_TEXT_MAX]);

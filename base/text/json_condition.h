@@ -29,7 +29,7 @@ struct json_condition {
 
 /* ERROR_INVALID with a sentence that begins with place. */
 enum error json_condition_parse(const json_t *object, const char *place, struct json_condition *out,
-                                struct reason *why) MUST_USE;
+                                struct reason *why);
 /* A missing value satisfies only "exists: false". */
 bool json_condition_holds(const struct json_condition *condition, const json_t *document);
 /* ">=", and the value to compare with ("": none), for sentences. */

@@ -24,7 +24,7 @@ struct time_zone {
 };
 
 /* ERROR_INVALID with a sentence. Days of the year ("J60") are not supported. */
-enum error time_zone_parse(const char *rule, struct time_zone *out, struct reason *why) MUST_USE;
+enum error time_zone_parse(const char *rule, struct time_zone *out, struct reason *why);
 /* Minutes east of UTC at a time. */
 int time_zone_offset(const struct time_zone *zone, uint64_t time_ms);
 /* The time of the next change of the offset; UINT64_MAX: never. */

@@ -17,10 +17,9 @@
 #define USER_VALUE_TEXT_MAX 48
 
 /* Reads true, false, yes or no, in any case. ERROR_INVALID: it is none of these. */
-enum error user_bool_parse(struct bytes text, bool *value, struct reason *why) MUST_USE;
+enum error user_bool_parse(struct bytes text, bool *value, struct reason *why);
 /* Like byte_size_parse(), but also reads "10Gi". For "10G", why suggests what may be meant. */
-enum error user_size_parse(struct bytes text, uint64_t most, uint64_t *size,
-                           struct reason *why) MUST_USE;
+enum error user_size_parse(struct bytes text, uint64_t most, uint64_t *size, struct reason *why);
 
 /* Both return text itself, unless it has one of these spellings. Then they return a view of
  * rewritten, which ends with a NUL: "365d" for "1y", and "10GiB" for "10Gi". */

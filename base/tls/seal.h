@@ -17,7 +17,6 @@ void seal_key_make(struct bytes secret, const char *purpose, uint8_t key[SEAL_KE
 void seal_close(const uint8_t key[SEAL_KEY_SIZE], struct bytes plain, struct buffer *out);
 /* Append the plain text to out. ERROR_INVALID, with out unchanged: it was sealed with another key,
  * or altered. */
-enum error seal_open(const uint8_t key[SEAL_KEY_SIZE], struct bytes sealed,
-                     struct buffer *out) MUST_USE;
+enum error seal_open(const uint8_t key[SEAL_KEY_SIZE], struct bytes sealed, struct buffer *out);
 
 #endif

@@ -278,13 +278,13 @@ static EVP_PKEY *requested_key(struct bytes request, struct reason *why)
 
     BIO_free(bio);
     if (key == NULL) {
-        (void)fail(why, ERROR_INVALID, "the request is not a PEM certificate request");
+        reason_set(why, "the request is not a PEM certificate request");
     } else if (X509_REQ_verify(read, key) != 1) {
-        (void)fail(why, ERROR_INVALID, "the request is not signed by its own key");
+        reason_set(why, "the request is not signed by its own key");
         EVP_PKEY_free(key);
         key = NULL;
     } else if (!EVP_PKEY_is_a(key, "EC") || EVP_PKEY_get_bits(key) != 256) {
-        (void)fail(why, ERROR_INVALID, "the request's key is not a P-256 key");
+        reason_set(why, "the request's key is not a P-256 key");
         EVP_PKEY_free(key);
         key = NULL;
     }

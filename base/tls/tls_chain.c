@@ -71,10 +71,9 @@ STACK_OF(X509) * tls_read_whole(struct bytes pem, const char *what, struct reaso
     if (sk_X509_num(all) == 0) {
         X509_free(tls_read_certificate(pem, what, why)); /* It names the cause. */
     } else if (!is_whole) {
-        (void)fail(
-            why, ERROR_INVALID,
-            "%s: the certificate chain is damaged or incomplete, or has over %u certificates", what,
-            TLS_AUTHORITIES_MAX);
+        reason_set(
+            why, "%s: the certificate chain is damaged or incomplete, or has over %u certificates",
+            what, TLS_AUTHORITIES_MAX);
     } else {
         return all;
     }

@@ -15,7 +15,7 @@ struct x509_st;
 #define TLS_URI_MAX         511u
 
 /* Are these CA certificates, and nothing else? *n: their number. ERROR_INVALID. */
-enum error tls_authorities_check(struct bytes authorities, size_t *n, struct reason *why) MUST_USE;
+enum error tls_authorities_check(struct bytes authorities, size_t *n, struct reason *why);
 
 /* Is one of them the certificate with this SHA-256 of its DER? */
 bool tls_authorities_have(struct bytes authorities, const uint8_t sha256[32]);
@@ -25,7 +25,7 @@ bool tls_authorities_have(struct bytes authorities, const uint8_t sha256[32]);
  * but the certificate is not valid now, is not for clients, or does not have exactly one URI of
  * visible characters in its subject alternative names. */
 enum error tls_chain_uri(struct bytes chain, struct bytes authorities, uint64_t now_s,
-                         struct buffer *uri, struct reason *why) MUST_USE;
+                         struct buffer *uri, struct reason *why);
 
 /* Initializes out with the hosts for which the first certificate of a PEM text is valid, separated
  * by spaces: its DNS names, which may begin with a wildcard, and then its IP addresses as in URLs.

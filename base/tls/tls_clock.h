@@ -19,7 +19,7 @@ void tls_clock_set(uint64_t now_ms);
 
 /* The validity of the first certificate in a PEM text. ERROR_INVALID. */
 enum error tls_certificate_period(struct bytes certificate, struct tls_period *out,
-                                  struct reason *why) MUST_USE;
+                                  struct reason *why);
 bool tls_period_has_begun(const struct tls_period *period, uint64_t now_ms);
 /* True if it begins more than a day from now: it was made while a clock was wrong. False while only
  * this machine's clock is known, since that one may be wrong. not_before_ms: a time that has

@@ -35,7 +35,7 @@ static bool check_names(struct tls_session *session, X509 *leaf)
     }
     if (strcmp(cluster, wanted) != 0) {
         session->node = 0;
-        (void)fail(&session->refusal, ERROR_FOREIGN,
+        reason_set(&session->refusal,
                    "the certificate belongs to cluster %s, but this is cluster %s", cluster,
                    wanted);
         return false;
@@ -72,8 +72,7 @@ static int verify(X509_STORE_CTX *store, void *)
 
     CHECK(session != NULL);
     if (tls_verify_member(store) != 1) {
-        (void)fail(&session->refusal, ERROR_FOREIGN, "%s",
-                   tls_chain_text(X509_STORE_CTX_get_error(store)));
+        reason_set(&session->refusal, "%s", tls_chain_text(X509_STORE_CTX_get_error(store)));
     } else if (!check_names(session, X509_STORE_CTX_get0_cert(store))) {
         X509_STORE_CTX_set_error(store, X509_V_ERR_APPLICATION_VERIFICATION);
     } else {

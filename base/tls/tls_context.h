@@ -9,7 +9,7 @@ struct tls_options;
 struct tls_period;
 
 enum error tls_context_open(const struct tls_options *options, struct tls_context **out,
-                            struct reason *why) MUST_USE;
+                            struct reason *why);
 /* New sessions use the certificate and the CAs of fresh; open ones go on. Both contexts have the
  * same role and cluster; takes fresh. Any thread. */
 void tls_context_renew(struct tls_context *context, struct tls_context *fresh_taken);

@@ -144,8 +144,7 @@ static BIO *pem_reader(struct bytes pem, const char *what, struct reason *why)
 {
     /* An ASN.1 sequence: a certificate as Windows exports it, or PKCS #12. */
     if (pem.size > 1 && pem.data[0] == 0x30 && pem.data[1] >= 0x80) {
-        (void)fail(why, ERROR_INVALID, "%s: this is binary (DER or PKCS #12), and PEM is needed",
-                   what);
+        reason_set(why, "%s: this is binary (DER or PKCS #12), and PEM is needed", what);
         return NULL;
     }
     if (plain_text(&pem, why) != OK) {
@@ -153,7 +152,7 @@ static BIO *pem_reader(struct bytes pem, const char *what, struct reason *why)
         return NULL;
     }
     if (pem.size == 0 || pem.size > PEM_SIZE_MAX) {
-        (void)fail(why, ERROR_INVALID, "%s: %s", what,
+        reason_set(why, "%s: %s", what,
                    pem.size == 0 ? "the PEM text is empty" : "the PEM text is over 256 KiB");
         return NULL;
     }
@@ -171,7 +170,7 @@ X509 *tls_read_certificate(struct bytes pem, const char *what, struct reason *wh
     certificate = PEM_read_bio_X509(bio, NULL, tls_no_passphrase, NULL);
     BIO_free(bio);
     if (certificate == NULL) {
-        (void)fail(why, ERROR_INVALID, "%s: it contains no PEM certificate", what);
+        reason_set(why, "%s: it contains no PEM certificate", what);
     }
     ERR_clear_error();
     return certificate;
@@ -188,8 +187,7 @@ EVP_PKEY *tls_read_key(struct bytes pem, const char *what, struct reason *why)
     key = PEM_read_bio_PrivateKey(bio, NULL, tls_no_passphrase, NULL);
     BIO_free(bio);
     if (key == NULL) {
-        (void)fail(why, ERROR_INVALID,
-                   "%s: it contains no PEM private key, or the key has a passphrase", what);
+        reason_set(why, "%s: it contains no PEM private key, or the key has a passphrase", what);
     }
     ERR_clear_error();
     return key;

@@ -6,11 +6,10 @@
 #include "base/tls/tls_openssl.h"
 
 /* SHA-256 of the DER of the first certificate of a PEM text. */
-enum error tls_certificate_sha256(struct bytes certificate, uint8_t out[32],
-                                  struct reason *why) MUST_USE;
+enum error tls_certificate_sha256(struct bytes certificate, uint8_t out[32], struct reason *why);
 /* Cluster and node of a node certificate (PEM). ERROR_INVALID if it names no node. */
 enum error tls_certificate_node(struct bytes certificate, char cluster[33], uint64_t *node,
-                                struct reason *why) MUST_USE;
+                                struct reason *why);
 
 /* Fill why from OpenSSL's error queue, which is empty afterwards: "what: reason". */
 enum error tls_fail(struct reason *why, enum error error, const char *what);
@@ -18,7 +17,7 @@ enum error tls_fail(struct reason *why, enum error error, const char *what);
 bool tls_cluster_is_valid(const char *cluster);
 /* Cluster and node from the one caisson: URI of a certificate. ERROR_INVALID. */
 enum error tls_certificate_names(X509 *certificate, char cluster[TLS_CLUSTER_MAX + 1],
-                                 uint64_t *node, struct reason *why) MUST_USE;
+                                 uint64_t *node, struct reason *why);
 /* A pem_password_cb that refuses; OpenSSL's own would ask on the terminal. */
 int tls_no_passphrase(char *buffer, int size, int writing, void *data);
 

@@ -54,7 +54,7 @@ static EVP_PKEY *read_key(struct bytes pem, struct reason *why)
     EVP_PKEY *key = tls_read_key(pem, "private key", why);
 
     if (key != NULL && (!EVP_PKEY_is_a(key, "EC") || EVP_PKEY_get_bits(key) != 256)) {
-        (void)fail(why, ERROR_INVALID, "the private key is not a P-256 key");
+        reason_set(why, "the private key is not a P-256 key");
         EVP_PKEY_free(key);
         key = NULL;
     }

@@ -12,16 +12,16 @@
 #define TLS_COORDINATE_SIZE 32
 #define TLS_ES256_SIZE      64
 
-enum error tls_make_key(struct buffer *key, struct reason *why) MUST_USE;
+enum error tls_make_key(struct buffer *key, struct reason *why);
 /* The coordinates of the public key. ERROR_INVALID: not a P-256 key. */
 enum error tls_public_point(struct bytes key, uint8_t x[TLS_COORDINATE_SIZE],
-                            uint8_t y[TLS_COORDINATE_SIZE], struct reason *why) MUST_USE;
+                            uint8_t y[TLS_COORDINATE_SIZE], struct reason *why);
 /* Sign as JOSE's ES256: SHA-256, and two numbers of 32 bytes. */
 enum error tls_sign_es256(struct bytes key, struct bytes message, uint8_t signature[TLS_ES256_SIZE],
-                          struct reason *why) MUST_USE;
+                          struct reason *why);
 /* A new key, and a request in DER for a certificate with all names. */
 enum error tls_request_names(const char *names, struct buffer *key, struct buffer *request,
-                             struct reason *why) MUST_USE;
+                             struct reason *why);
 /* Does the first certificate of the PEM text have all names? */
 bool tls_certificate_has_names(struct bytes certificate, const char *names);
 /* Append what identifies the first certificate to its authority: the identifier of the authority's

@@ -14,9 +14,9 @@ void tls_session_close(struct tls_session *session);
  * *established turns true when the handshake is done, *ended at close_notify. */
 enum error tls_session_step(struct tls_session *session, struct bytes in, struct buffer *out,
                             struct buffer *plain, bool *established, bool *ended,
-                            struct reason *why) MUST_USE;
+                            struct reason *why);
 enum error tls_session_encrypt(struct tls_session *session, struct bytes plain, struct buffer *out,
-                               struct reason *why) MUST_USE;
+                               struct reason *why);
 /* close_notify. */
 void tls_session_finish(struct tls_session *session, struct buffer *out);
 /* The node id in the peer's verified certificate; 0: it sent none. */

@@ -8,7 +8,7 @@
 
 /* Appends the signature in DER. Returns ERROR_INVALID if the key is damaged. */
 enum error tls_sign_text(struct bytes ca_key, struct bytes text, struct buffer *signature,
-                         struct reason *why) MUST_USE;
+                         struct reason *why);
 /* Returns true if the signature is by one of the CAs, or by a later CA that the bridges lead to
  * (base/tls/tls_authority.h). bridges has the newest first, and may be empty. */
 bool tls_text_is_signed(struct bytes cas, struct bytes bridges, struct bytes text,

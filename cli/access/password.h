@@ -17,7 +17,7 @@ struct cli_password {
 
 /* Add it to the body as "password". A dry run asks for none, and sends a stand-in. CLI_OK, or an
  * exit code after a message, which names the option if there is no terminal. */
-int cli_add_password(const struct cli_args *args, json_t *body,
-                     const struct cli_password *password) MUST_USE;
+[[nodiscard]] int cli_add_password(const struct cli_args *args, json_t *body,
+                                   const struct cli_password *password);
 
 #endif

@@ -279,10 +279,9 @@ static void explain_owner(const struct backup_store *store, struct reason *why)
     join_path(store, DRAFTS, path);
     if (stat(path, &drafts) == 0 && drafts.st_uid != geteuid() &&
         faccessat(AT_FDCWD, path, W_OK, AT_EACCESS) != 0 && errno == EACCES) {
-        (void)fail(why, ERROR_DENIED,
-                   "%.200s. The earlier backups belong to user %u: as root, run `chown -R %u %s`",
-                   failure.text, (unsigned)drafts.st_uid, (unsigned)geteuid(),
-                   SHELL_WORD(store->root));
+        reason_set(
+            why, "%.200s. The earlier backups belong to user %u: as root, run `chown -R %u %s`",
+            failure.text, (unsigned)drafts.st_uid, (unsigned)geteuid(), SHELL_WORD(store->root));
     }
 }
 
@@ -605,8 +604,8 @@ static bool missed_only_archived(const struct backup_store *store, const char *l
         readable.n > 0) {
         return false;
     }
-    (void)fail(
-        why, ERROR_CORRUPT,
+    reason_set(
+        why,
         "the bucket has archived %s%s: restore archived files in the bucket if you need their "
         "backup, and " LIFECYCLE_ADVICE,
         archived.example, archived.n > 1 ? " and other files" : "");

@@ -20,25 +20,22 @@ struct backup_store;
 #define BACKUP_STORE_PATH_MAX 192
 
 /* ERROR_NOT_FOUND: the directory does not exist; ERROR_INVALID. */
-enum error backup_store_open(const char *location, struct backup_store **out,
-                             struct reason *why) MUST_USE;
+enum error backup_store_open(const char *location, struct backup_store **out, struct reason *why);
 void backup_store_close(struct backup_store *store);
 
 /* Visit all files below a directory such as "blobs", in any order; none if it does not exist. */
 typedef void (*backup_store_visit)(void *data, const char *path, uint64_t size);
 enum error backup_store_list(struct backup_store *store, const char *below,
-                             backup_store_visit visit, void *data, struct reason *why) MUST_USE;
+                             backup_store_visit visit, void *data, struct reason *why);
 /* The same without the files that a bucket has archived, which a restore could not read. */
 enum error backup_store_list_readable(struct backup_store *store, const char *below,
-                                      backup_store_visit visit, void *data,
-                                      struct reason *why) MUST_USE;
+                                      backup_store_visit visit, void *data, struct reason *why);
 
 /* --- writing ---------------------------------------------------------------------------------- */
 
 /* Open a backup store for writing; creates a missing directory. ERROR_BUSY: another backup writes
  * there; ERROR_FOREIGN: it has other files. */
-enum error backup_store_begin(const char *location, struct backup_store **out,
-                              struct reason *why) MUST_USE;
+enum error backup_store_begin(const char *location, struct backup_store **out, struct reason *why);
 
 /* Directories allow one writer at a time, buckets any number: see cli/backup/notes.h. */
 bool backup_store_has_lock(const struct backup_store *store);
@@ -49,14 +46,14 @@ struct backup_store_draft {
 };
 
 enum error backup_store_draft(struct backup_store *store, struct backup_store_draft *out,
-                              struct reason *why) MUST_USE;
+                              struct reason *why);
 /* Move the draft to its path in the backup store, and replace a file there. The draft is closed in
  * any case. ERROR_FULL, ERROR_IO. */
 enum error backup_store_keep(struct backup_store *store, struct backup_store_draft *draft,
-                             const char *path, struct reason *why) MUST_USE;
+                             const char *path, struct reason *why);
 void backup_store_drop(struct backup_store_draft *draft);
 /* After OK, all kept files are durable or sent. */
-enum error backup_store_settle(struct backup_store *store, struct reason *why) MUST_USE;
+enum error backup_store_settle(struct backup_store *store, struct reason *why);
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
@@ -78,14 +75,13 @@ enum backup_store_archived {
 enum error backup_store_read_begin(struct backup_store *store,
                                    const char (*paths)[BACKUP_STORE_PATH_MAX], size_t n,
                                    enum backup_store_archived archived,
-                                   struct backup_store_batch *out, struct reason *why) MUST_USE;
+                                   struct backup_store_batch *out, struct reason *why);
 void backup_store_read_end(struct backup_store_batch *batch);
 
 /* Move a damaged file into "damaged/", so that the next backup copies it again. */
-enum error backup_store_set_aside(struct backup_store *store, const char *path,
-                                  struct reason *why) MUST_USE;
+enum error backup_store_set_aside(struct backup_store *store, const char *path, struct reason *why);
 enum error backup_store_remove(struct backup_store *store,
                                const char (*paths)[BACKUP_STORE_PATH_MAX], size_t n,
-                               struct reason *why) MUST_USE;
+                               struct reason *why);
 
 #endif

@@ -10,8 +10,8 @@
  *
  * The file holds the digests in the catalog's order, followed by the SHA-256 of all of them. */
 
-enum error blob_list_write(const struct contents *contents, int fd, struct reason *why) MUST_USE;
+enum error blob_list_write(const struct contents *contents, int fd, struct reason *why);
 /* Add the list's digests to a set. ERROR_CORRUPT: the file is damaged. */
-enum error blob_list_read(int fd, struct digest_set *out, struct reason *why) MUST_USE;
+enum error blob_list_read(int fd, struct digest_set *out, struct reason *why);
 
 #endif

@@ -20,10 +20,10 @@ struct lineage;
  * for that cluster's newest backup. NULL means the newest of all, if one cluster succeeds all the
  * others. ERROR_NOT_FOUND; ERROR_INVALID: there are several candidates. */
 enum error choice_find(struct backup_store *store, const char *wanted,
-                       char name[RESTORE_POINT_NAME_MAX], struct reason *why) MUST_USE;
+                       char name[RESTORE_POINT_NAME_MAX], struct reason *why);
 /* The same, but only by the beginning of its name. */
 enum error choice_find_named(struct backup_store *store, const char *wanted,
-                             char name[RESTORE_POINT_NAME_MAX], struct reason *why) MUST_USE;
+                             char name[RESTORE_POINT_NAME_MAX], struct reason *why);
 
 struct keep_rule {
     const struct lineage *caller; /* The cluster that is backed up. */
@@ -37,7 +37,6 @@ struct keep_rule {
  * those of the clusters that only the caller succeeds. All others stay, and a note on stderr says
  * so. Errors are from reading the backup store, and leave all backups as staying. */
 enum error choice_keep(struct backup_store *store, struct restore_points *points,
-                       const struct keep_rule *rule, size_t *n_staying,
-                       struct reason *why) MUST_USE;
+                       const struct keep_rule *rule, size_t *n_staying, struct reason *why);
 
 #endif

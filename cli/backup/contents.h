@@ -40,7 +40,7 @@ void contents_of(struct catalog *catalog, enum contents_scope scope, struct cont
  * inventory_read() (store/catalog/machine/inventory.h). Release *out in any case. */
 enum error contents_of_inventory(struct bytes text, enum contents_scope scope,
                                  struct inventory_head *head, struct contents *out,
-                                 struct reason *why) MUST_USE;
+                                 struct reason *why);
 void contents_release(struct contents *contents);
 /* NULL: no such item. */
 const struct content_item *contents_find(const struct contents *contents,
@@ -54,13 +54,12 @@ bool content_path_digest(const char *path, struct digest *out);
 /* Find the items that a backup store lacks or has archived (NULL: all): their numbers, for which
  * there must be room, how many they are, and their bytes. */
 enum error contents_lacking(const struct contents *contents, struct backup_store *store,
-                            size_t *numbers, size_t *n, uint64_t *bytes,
-                            struct reason *why) MUST_USE;
+                            size_t *numbers, size_t *n, uint64_t *bytes, struct reason *why);
 
 /* Read an item's open file to its end, and move the progress line. ERROR_DIGEST, without a reason:
  * the file is damaged. */
 enum error content_check(const struct content_item *item, int fd, struct progress_item *progress,
-                         struct reason *why) MUST_USE;
+                         struct reason *why);
 
 /* Read all items from a backup store, with several threads. take gets the open file of each, or fd
  * -1 if the backup store does not have it. The first error of take ends the reading.
@@ -68,7 +67,6 @@ enum error content_check(const struct content_item *item, int fd, struct progres
 typedef enum error (*content_take)(void *data, const struct content_item *item, int fd,
                                    struct progress_item *progress, struct reason *why);
 enum error contents_read(const struct contents *contents, struct backup_store *store,
-                         const char *what, content_take take, void *data,
-                         struct reason *why) MUST_USE;
+                         const char *what, content_take take, void *data, struct reason *why);
 
 #endif

@@ -10,7 +10,7 @@ struct import_order;
 
 /* The order's location is the place of the backups, and it has one pattern. backup: NULL for the
  * newest. Prints the outcome, and returns the exit code. */
-int backup_import(const struct cli_args *args, const struct import_order *order,
-                  const char *backup) MUST_USE;
+[[nodiscard]] int backup_import(const struct cli_args *args, const struct import_order *order,
+                                const char *backup);
 
 #endif

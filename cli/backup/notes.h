@@ -21,7 +21,7 @@ struct note {
 /* Leave a note in a backup store that is open for writing; does nothing if the backup store has a
  * lock. ERROR_BUSY: another run's note conflicts. */
 enum error note_leave(struct backup_store *store, enum note_kind kind, struct note *note,
-                      struct reason *why) MUST_USE;
+                      struct reason *why);
 void note_take_back(struct backup_store *store, struct note *note);
 
 #endif

@@ -10,7 +10,7 @@ struct cli_client;
 /* `caisson backup create --dry-run`: print how much a backup would copy to this place, and which
  * backups it would remove in order to keep n_kept (0: all). Writes nothing there. Returns the exit
  * code. */
-int backup_preview(const struct cli_client *client, const char *place, uint64_t n_kept,
-                   bool is_without_bucket) MUST_USE;
+[[nodiscard]] int backup_preview(const struct cli_client *client, const char *place,
+                                 uint64_t n_kept, bool is_without_bucket);
 
 #endif

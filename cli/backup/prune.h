@@ -21,7 +21,6 @@ struct prune_order {
  * of any cluster uses. Changes nothing if both the list and the state of a kept backup are
  * unreadable, or if another run works there (ERROR_BUSY). ERROR_NOT_FOUND: there is no backup of
  * this name. ERROR_UNSUPPORTED: a backup has a later format, so it is unknown what it needs. */
-enum error prune(struct backup_store *store, struct prune_order *order,
-                 struct reason *why) MUST_USE;
+enum error prune(struct backup_store *store, struct prune_order *order, struct reason *why);
 
 #endif

@@ -19,21 +19,20 @@ enum rclone_files { RCLONE_READABLE = 1, RCLONE_ARCHIVED = 2, RCLONE_ALL = 3 };
 void rclone_prepare(const char *remote);
 /* Copy all files of a local directory to the remote. rclone does not read their sizes back from
  * S3, so list the files before you rely on them. */
-enum error rclone_send(const char *remote, const char *directory, struct reason *why) MUST_USE;
+enum error rclone_send(const char *remote, const char *directory, struct reason *why);
 /* Copy the listed files into a local directory. Missing ones are skipped. If some cannot be read,
  * this fails after it has copied the others. */
 enum error rclone_fetch(const char *remote, const char *list, const char *directory,
-                        struct reason *why) MUST_USE;
+                        struct reason *why);
 /* Visit the files below a directory such as "blobs". */
 enum error rclone_list(const char *remote, const char *below, enum rclone_files which,
                        void (*visit)(void *data, const char *path, uint64_t size), void *data,
-                       struct reason *why) MUST_USE;
+                       struct reason *why);
 /* The same for the files of a list. */
 enum error rclone_list_named(const char *remote, const char *list, enum rclone_files which,
                              void (*visit)(void *data, const char *path, uint64_t size), void *data,
-                             struct reason *why) MUST_USE;
-enum error rclone_move(const char *remote, const char *from, const char *to,
-                       struct reason *why) MUST_USE;
-enum error rclone_remove(const char *remote, const char *list, struct reason *why) MUST_USE;
+                             struct reason *why);
+enum error rclone_move(const char *remote, const char *from, const char *to, struct reason *why);
+enum error rclone_remove(const char *remote, const char *list, struct reason *why);
 
 #endif

@@ -22,7 +22,6 @@ enum repair_state {
 /* states has a zeroed member for each item, and is valid also after an error. If the target only
  * pretends, the files are read and checked. An error means that the run ended early. */
 enum error repair_send(const struct contents *lost, struct backup_store *store,
-                       struct target *target, enum repair_state *states,
-                       struct reason *why) MUST_USE;
+                       struct target *target, enum repair_state *states, struct reason *why);
 
 #endif

@@ -21,14 +21,13 @@ struct backup_restoring {
 
 /* Open the place, and find the backup. wanted and errors as for choice_find(). */
 enum error backup_restoring_open(struct backup_restoring *restoring, const char *place,
-                                 const char *wanted, struct reason *why) MUST_USE;
+                                 const char *wanted, struct reason *why);
 /* Checks the backup's metadata and the free space, and changes nothing. Errors are
  * those of backup_restoring_run(). */
-enum error backup_restoring_check(const struct backup_restoring *restoring,
-                                  struct reason *why) MUST_USE;
+enum error backup_restoring_check(const struct backup_restoring *restoring, struct reason *why);
 /* *n_missing and errors as in node/cluster/restore.h; ERROR_FULL. */
 enum error backup_restoring_run(struct backup_restoring *restoring, uint64_t *n_missing,
-                                struct reason *why) MUST_USE;
+                                struct reason *why);
 /* Print on stdout the notes that apply after every restore. */
 void backup_restoring_print_general_notes(void);
 /* Print the general notes, and what is paused in the new cluster. */

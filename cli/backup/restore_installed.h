@@ -26,9 +26,9 @@ struct installed_restore {
 
 /* Checks the data directory, and initializes the files of restoring->cluster. Changes nothing.
  * ERROR_EXISTS: the registry is in use. */
-enum error installed_restore_plan(struct installed_restore *restore, struct reason *why) MUST_USE;
+enum error installed_restore_plan(struct installed_restore *restore, struct reason *why);
 /* Checks the backup, stops the service, restores, and starts the service again. Errors are those of
  * backup_restoring_run() and installed_change(). */
-enum error installed_restore_run(struct installed_restore *restore, struct reason *why) MUST_USE;
+enum error installed_restore_run(struct installed_restore *restore, struct reason *why);
 
 #endif

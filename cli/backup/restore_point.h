@@ -48,15 +48,14 @@ struct restore_points {
 
 /* List the complete backups. Call restore_points_release() in any case. */
 enum error restore_points_list(struct backup_store *store, struct restore_points *out,
-                               struct reason *why) MUST_USE;
+                               struct reason *why);
 /* The same, and keeps their descriptions for restore_point_about_in(). Also call
  * backup_store_read_end() in any case. */
 enum error restore_points_list_abouts(struct backup_store *store, struct restore_points *out,
-                                      struct backup_store_batch *abouts,
-                                      struct reason *why) MUST_USE;
+                                      struct backup_store_batch *abouts, struct reason *why);
 /* Like restore_points_list(), but ERROR_NOT_FOUND if there is none. */
 enum error restore_points_list_some(struct backup_store *store, struct restore_points *out,
-                                    struct reason *why) MUST_USE;
+                                    struct reason *why);
 void restore_points_release(struct restore_points *points);
 /* Name a new backup of this time, differently from all the points. Returns those that it follows,
  * which the caller owns; NULL: none. */
@@ -72,7 +71,7 @@ void restore_point_path(const char *name, const char *ending, char path[BACKUP_S
 /* The content of the .json, which the caller releases (json_decref). ERROR_CORRUPT;
  * ERROR_UNSUPPORTED: a newer program wrote it. */
 enum error restore_point_about(struct backup_store *store, const char *name, json_t **out,
-                               struct reason *why) MUST_USE;
+                               struct reason *why);
 
 enum restore_point_kind {
     RESTORE_POINT_COMPLETE,
@@ -91,20 +90,20 @@ uint64_t restore_point_good_until(const json_t *about);
 enum error restore_points_read_begin(struct backup_store *store,
                                      const struct restore_points *points, size_t from, size_t to,
                                      const char *ending, struct backup_store_batch *out,
-                                     struct reason *why) MUST_USE;
+                                     struct reason *why);
 /* As restore_point_about() and restore_point_with_file(), for the files of a batch. */
 enum error restore_point_about_in(const struct backup_store_batch *batch, const char *name,
-                                  json_t **out, struct reason *why) MUST_USE;
+                                  json_t **out, struct reason *why);
 enum error restore_point_with_file_in(const struct backup_store_batch *batch, const char *name,
                                       const char *ending,
                                       enum error (*use)(void *data, int fd, struct reason *why),
-                                      void *data, struct reason *why) MUST_USE;
+                                      void *data, struct reason *why);
 
 /* Reads a state file for struct restore_state (node/cluster/restore.h); data points to the
  * descriptor. */
 enum error restore_point_read(void *data, void *out, size_t size, size_t *n);
 /* The index of the state's last log entry. Rewinds the file. ERROR_CORRUPT. */
-enum error restore_point_index(int fd, uint64_t *index, struct reason *why) MUST_USE;
+enum error restore_point_index(int fd, uint64_t *index, struct reason *why);
 
 /* The state as a read-only catalog in a temporary directory. */
 struct restore_point_state {
@@ -116,11 +115,9 @@ struct restore_point_state {
 
 /* *out must be zeroed before; call restore_point_state_close() in any case. ERROR_CORRUPT: the
  * state is damaged; ERROR_UNSUPPORTED: a newer program wrote it. */
-enum error restore_point_state_open(int fd, struct restore_point_state *out,
-                                    struct reason *why) MUST_USE;
+enum error restore_point_state_open(int fd, struct restore_point_state *out, struct reason *why);
 enum error restore_point_state_open_named(struct backup_store *store, const char *name,
-                                          struct restore_point_state *out,
-                                          struct reason *why) MUST_USE;
+                                          struct restore_point_state *out, struct reason *why);
 void restore_point_state_close(struct restore_point_state *state);
 /* Return error. For ERROR_CORRUPT and ERROR_UNSUPPORTED, let the reason give a remedy. */
 enum error restore_point_refused(const char *name, enum error error, struct reason *why);
@@ -128,6 +125,6 @@ enum error restore_point_refused(const char *name, enum error error, struct reas
 /* Call use with the open file of this backup and ending. ERROR_CORRUPT: the file is missing. */
 enum error restore_point_with_file(struct backup_store *store, const char *name, const char *ending,
                                    enum error (*use)(void *data, int fd, struct reason *why),
-                                   void *data, struct reason *why) MUST_USE;
+                                   void *data, struct reason *why);
 
 #endif

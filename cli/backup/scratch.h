@@ -9,7 +9,7 @@
  * program ends, even if it was killed. */
 
 /* Call this on the main thread. */
-enum error scratch_make(char path[PATH_MAX], struct reason *why) MUST_USE;
+enum error scratch_make(char path[PATH_MAX], struct reason *why);
 /* Remove the directory and its content. */
 void scratch_remove(const char *path);
 

@@ -15,8 +15,7 @@ struct source_stream;
 
 /* Log in, and register a backup under the time and some random letters. ERROR_UNSUPPORTED: some
  * members do not support backups yet. */
-enum error server_open(const struct cli_client *client, struct server **out,
-                       struct reason *why) MUST_USE;
+enum error server_open(const struct cli_client *client, struct server **out, struct reason *why);
 enum backup_end {
     BACKUP_FAILED,
     BACKUP_PARTIAL, /* It has all that the cluster has, except what is in the bucket. */
@@ -39,10 +38,10 @@ struct saved_state {
 };
 /* Write the current state of the cluster to the file, followed by its inventory. */
 enum error server_save_state(struct server *server, int fd, struct saved_state *out,
-                             struct reason *why) MUST_USE;
+                             struct reason *why);
 /* Open a stream of content, from any thread. ERROR_NOT_FOUND: the cluster no longer has it;
  * ERROR_UNAVAILABLE: no answering node has it now, or the cluster does not answer. */
 enum error server_read(struct server *server, const struct digest *digest, uint64_t size,
-                       struct source_stream **out, struct reason *why) MUST_USE;
+                       struct source_stream **out, struct reason *why);
 
 #endif

@@ -21,11 +21,11 @@ struct state_inventory {
 /* Write the cluster's current state to the file. ERROR_CORRUPT: the download is damaged;
  * ERROR_UNSUPPORTED: this program cannot tell what a complete backup needs. */
 enum error state_inventory_fetch(struct server *server, int fd, enum contents_scope scope,
-                                 struct state_inventory *out, struct reason *why) MUST_USE;
+                                 struct state_inventory *out, struct reason *why);
 /* The same for the state of a backup. ERROR_CORRUPT: a file is damaged or missing. */
 enum error state_inventory_load(struct backup_store *store, const char *name,
                                 enum contents_scope scope, struct state_inventory *out,
-                                struct reason *why) MUST_USE;
+                                struct reason *why);
 void state_inventory_release(struct state_inventory *inventory);
 
 #endif

@@ -18,8 +18,8 @@ struct cli_client;
 const char *bucket_amount(const json_t *count, char text[BUCKET_AMOUNT_MAX]);
 
 /* Can every node use this bucket? Prints warnings, too. */
-int bucket_test_settings(const struct cli_client *client, json_t *settings) MUST_USE;
+[[nodiscard]] int bucket_test_settings(const struct cli_client *client, json_t *settings);
 /* Has it all objects that the cluster's bucket should have? */
-int bucket_verify_settings(const struct cli_client *client, json_t *settings) MUST_USE;
+[[nodiscard]] int bucket_verify_settings(const struct cli_client *client, json_t *settings);
 
 #endif

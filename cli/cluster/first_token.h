@@ -16,11 +16,10 @@ struct node_identity;
  * hash by which the cluster knows it. */
 bool first_token_read(const struct installed *node, const struct node_identity *member,
                       char token[JOIN_TOKEN_MAX], uint8_t sha256[32]);
-enum error first_token_write(const struct installed *node, const char *token,
-                             struct reason *why) MUST_USE;
+enum error first_token_write(const struct installed *node, const char *token, struct reason *why);
 /* Gets a new token from the node, which runs with this configuration, and writes it. With a ttl_ms
  * of 0, it does not expire. Prints any error, and returns the exit code. */
-int first_token_renew(const struct installed *node, const struct config *config, uint64_t ttl_ms,
-                      char token[JOIN_TOKEN_MAX]) MUST_USE;
+[[nodiscard]] int first_token_renew(const struct installed *node, const struct config *config,
+                                    uint64_t ttl_ms, char token[JOIN_TOKEN_MAX]);
 
 #endif

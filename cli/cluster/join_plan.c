@@ -52,8 +52,7 @@ static enum error discover_cluster(struct join_request *request, struct reason *
         if (peer.is_proven) {
             memcpy(request->cluster, peer.cluster, sizeof request->cluster);
         } else {
-            (void)fail(why, ERROR_UNAVAILABLE, "node at %s: %.400s", request->join.peers[i],
-                       peer.why.text);
+            reason_set(why, "node at %s: %.400s", request->join.peers[i], peer.why.text);
         }
         memory_wipe(&peer, sizeof peer);
     }

@@ -34,9 +34,9 @@ struct join_request {
 
 /* Checks the token or the secret, and looks at the data directory. It asks the
  * cluster about a member that looks usable. */
-enum error join_plan_examine(struct join_request *request, struct reason *why) MUST_USE;
+enum error join_plan_examine(struct join_request *request, struct reason *why);
 /* Chooses the name, the addresses and the labels of the new member. ERROR_INVALID: an option is
  * wrong. */
-enum error join_plan_member(struct join_request *request, struct reason *why) MUST_USE;
+enum error join_plan_member(struct join_request *request, struct reason *why);
 
 #endif

@@ -15,6 +15,6 @@ struct join_options;
  * names, or "" for a shared secret; it is set, and join borrows it. Returns ERROR_FOREIGN if it is
  * not the cluster that took over, and ERROR_NOT_FOUND if no take-over is known. */
 enum error keep_content_prepare(struct cluster_files *files, struct join_options *join,
-                                char cluster[33], bool is_dry_run, struct reason *why) MUST_USE;
+                                char cluster[33], bool is_dry_run, struct reason *why);
 
 #endif

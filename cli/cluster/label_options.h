@@ -20,6 +20,6 @@ struct cli_labels {
 /* Sets the fields of change whose options were given, and leaves the others. Returns ERROR_INVALID
  * with a reason that names the option. */
 enum error cli_labels_read(const struct cli_labels *given, struct label_change *change,
-                           struct reason *why) MUST_USE;
+                           struct reason *why);
 
 #endif

@@ -14,10 +14,10 @@ struct cli_client;
 void lost_changes_print_lists(const json_t *report);
 /* Adds "lost_changes" to a site of the API if the cluster has some. If the caller is no
  * administrator, it says so on stderr instead. Returns the exit code. */
-int lost_changes_fetch(const struct cli_client *client, json_t *site) MUST_USE;
+[[nodiscard]] int lost_changes_fetch(const struct cli_client *client, json_t *site);
 /* Prints what that has added, with the commands to run. */
 void lost_changes_print(const json_t *site);
 /* The action of `caisson site forget`. */
-int lost_changes_forget(const struct cli_args *args) MUST_USE;
+[[nodiscard]] int lost_changes_forget(const struct cli_args *args);
 
 #endif

@@ -22,6 +22,6 @@ void cli_member_add_label_columns(const json_t *members, struct cli_column *colu
 void cli_member_table(const struct cli_column *columns, const json_t *members);
 
 /* The member with this name, or else by its id, as cli_id_find() finds it. */
-int cli_member_find(const json_t *cluster, const char *name, json_t **out) MUST_USE;
+[[nodiscard]] int cli_member_find(const json_t *cluster, const char *name, json_t **out);
 
 #endif

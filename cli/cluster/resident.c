@@ -75,7 +75,7 @@ void resident_describe_unrelated(const struct resident *resident, const char *fi
     if (!resident->is_alone) {
         data_state_advise_recovery(resident->data_state.directory, &keep);
     }
-    (void)fail(why, ERROR_EXISTS,
+    reason_set(why,
                "%.170s. This node may have the only copy of its registry. To keep it%s, %.170s. To "
                "discard it, as after a restore, add --force",
                finding, resident->is_alone ? "" : " if its cluster is lost", keep.text);

@@ -46,6 +46,6 @@ bool resident_may_be_copy(const struct resident *resident);
 /* wanted has the name and the addresses of the new member. An error is a refusal, and why then has
  * the way out. */
 enum error resident_decide(const struct resident *resident, const struct node_identity *wanted,
-                           enum resident_fate *out, struct reason *why) MUST_USE;
+                           enum resident_fate *out, struct reason *why);
 
 #endif

@@ -147,17 +147,14 @@ bool cli_site_has_all_votes(const json_t *answer, const char *name, struct reaso
     const json_t *active = json_array_get(sites, 0), *standby = json_array_get(sites, 1);
 
     if (!json_is_true(json_object_get(answer, "has_quorum"))) {
-        (void)fail(why, ERROR_BUSY,
-                   "the node cannot reach a quorum; check the link between the sites");
+        reason_set(why, "the node cannot reach a quorum; check the link between the sites");
     } else if (strcmp(cli_text(active, "name"), name) != 0) {
-        (void)fail(why, ERROR_BUSY, "the node has %.63s as the active site",
-                   cli_text(active, "name"));
+        reason_set(why, "the node has %.63s as the active site", cli_text(active, "name"));
     } else if (number(active, "voters") < number(active, "wanted_voters") ||
                number(standby, "voters") > 0) {
-        (void)fail(why, ERROR_BUSY, "%.63s has %lld of its %lld votes, and %.63s still has %lld",
-                   name, (long long)number(active, "voters"),
-                   (long long)number(active, "wanted_voters"), cli_text(standby, "name"),
-                   (long long)number(standby, "voters"));
+        reason_set(why, "%.63s has %lld of its %lld votes, and %.63s still has %lld", name,
+                   (long long)number(active, "voters"), (long long)number(active, "wanted_voters"),
+                   cli_text(standby, "name"), (long long)number(standby, "voters"));
     } else {
         return true;
     }
@@ -171,7 +168,7 @@ bool cli_site_has_all_content(const json_t *answer, struct reason *why)
     if (json_member_int(active, "unsafe_blobs", 1) == 0) {
         return true;
     }
-    (void)fail(why, ERROR_BUSY, "%lld blobs still have too few copies in %.63s",
+    reason_set(why, "%lld blobs still have too few copies in %.63s",
                (long long)number(active, "unsafe_blobs"), cli_text(active, "name"));
     return false;
 }

@@ -178,8 +178,7 @@ static bool is_complete(const json_t *answer, const json_t *preview, struct reas
     size_t i;
 
     if (!is_in_state(answer, "done")) {
-        (void)fail(why, ERROR_BUSY,
-                   "%.63s has not founded the new cluster yet; if it is down, start it",
+        reason_set(why, "%.63s has not founded the new cluster yet; if it is down, start it",
                    cli_text(answer, "founder"));
         return false;
     }
@@ -187,7 +186,7 @@ static bool is_complete(const json_t *answer, const json_t *preview, struct reas
     {
         if (!given.is_forced ||
             !json_list_has(json_object_get(preview, "absent"), json_bytes(name))) {
-            (void)fail(why, ERROR_BUSY,
+            reason_set(why,
                        "%.63s has not arrived in the new cluster yet; if it is down, start it, or "
                        "use --force if the site took over without it",
                        json_string_value(name));
@@ -225,7 +224,7 @@ static int drive(const struct cli_args *args, const json_t *preview, uint64_t ti
         if (reply.status != 200) {
             const json_t *first = json_array_get(json_object_get(reply.body, "errors"), 0);
 
-            (void)fail(&why, ERROR_BUSY, "%.400s", cli_text_or(first, "message", reply.why.text));
+            reason_set(&why, "%.400s", cli_text_or(first, "message", reply.why.text));
         }
         cli_reply_release(&reply);
         progress_wait(began_ms, "waiting: %s", why.text);

@@ -13,14 +13,14 @@
 
 struct config_choice;
 
-int config_apply(const struct cli_args *args, const struct config_choice *choice) MUST_USE;
+[[nodiscard]] int config_apply(const struct cli_args *args, const struct config_choice *choice);
 /* Only print the plan. CLI_FAILED: there are differences. */
-int config_diff(const struct cli_args *args, const struct config_choice *choice) MUST_USE;
+[[nodiscard]] int config_diff(const struct cli_args *args, const struct config_choice *choice);
 
 /* For `NOUN create -f` and `NOUN update -f`: the file has one object, of this kind and, unless
  * name is NULL, of this name. SETTING_CREATE refuses one that exists, SETTING_UPDATE one that does
  * not. */
-int config_apply_one(const struct cli_args *args, enum setting_verb verb, const char *noun,
-                     const char *name, const char *path) MUST_USE;
+[[nodiscard]] int config_apply_one(const struct cli_args *args, enum setting_verb verb,
+                                   const char *noun, const char *name, const char *path);
 
 #endif

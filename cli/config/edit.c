@@ -38,7 +38,7 @@ static json_t *value_read(enum edit_type type, const char *text, struct reason *
 
     switch (type) {
     case EDIT_NUMBER:
-        (void)fail(why, ERROR_INVALID, "'%.60s' is not a whole number", text);
+        reason_set(why, "'%.60s' is not a whole number", text);
         return bytes_to_uint(bytes_of_string(text), &number) == OK && number <= INT64_MAX
                    ? json_integer((json_int_t)number)
                    : NULL;
@@ -53,7 +53,7 @@ static json_t *value_read(enum edit_type type, const char *text, struct reason *
     case EDIT_FILE:
         break;
     }
-    (void)fail(why, ERROR_INVALID, "it is not valid UTF-8");
+    reason_set(why, "it is not valid UTF-8");
     return json_string(text);
 }
 

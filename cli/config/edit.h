@@ -54,9 +54,9 @@ json_t *edit_keep(struct setting_call *call);
 void edit_keep_members(struct setting_call *call, const struct edit_member *members);
 /* Change the body as the options say. Returns CLI_OK, or an exit code after a message, also for
  * removing what is not in a list. */
-int edit_apply(struct setting_call *call, const struct edit_member *members) MUST_USE;
+[[nodiscard]] int edit_apply(struct setting_call *call, const struct edit_member *members);
 /* The same for one list of texts, which is changed in place. */
-int edit_list_apply(json_t *list, const struct edit_list *given) MUST_USE;
+[[nodiscard]] int edit_list_apply(json_t *list, const struct edit_list *given);
 /* Does --unset name this option? */
 bool edit_unsets(const char *option);
 
@@ -64,7 +64,7 @@ bool edit_unsets(const char *option);
 
 /* For settings whose name is a pattern of repositories, which stands in the body or the query.
  * CLI_USAGE after a message. */
-int edit_by_pattern(struct setting_call *call) MUST_USE;
+[[nodiscard]] int edit_by_pattern(struct setting_call *call);
 /* Replace the sentence for a success. */
 [[gnu::format(printf, 2, 3)]]
 void edit_done(struct setting_call *call, const char *format, ...);

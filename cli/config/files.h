@@ -33,14 +33,14 @@ struct config_files {
 };
 
 /* CLI_OK, or CLI_USAGE after a message. Call config_files_release() either way. */
-int config_files_read(const struct config_choice *choice, struct config_files *out) MUST_USE;
+[[nodiscard]] int config_files_read(const struct config_choice *choice, struct config_files *out);
 void config_files_release(struct config_files *files);
 
 /* word: a list, or a noun, which is chosen if one of its lists is. */
 bool config_is_chosen(const struct config_choice *choice, const char *word);
 /* CLI_OK, or CLI_USAGE after a message: a chosen kind does not exist. settings: its lists count
  * too, since a newer server may know them. */
-int config_choice_check(const struct config_choice *choice, const json_t *settings) MUST_USE;
+[[nodiscard]] int config_choice_check(const struct config_choice *choice, const json_t *settings);
 
 /* A file with one document, as it is written. */
 struct config_single {
@@ -49,12 +49,12 @@ struct config_single {
 };
 
 /* False: after a message. Call config_single_release() either way. */
-bool config_single_read(const char *path, struct config_single *out) MUST_USE;
+[[nodiscard]] bool config_single_read(const char *path, struct config_single *out);
 void config_single_release(struct config_single *single);
 /* For the old spellings that take one object of this kind: a document of any form as they expect
  * it, with its name under the noun. The caller owns *out. ERROR_INVALID. */
 enum error config_single_as(const char *noun, const struct config_single *single, json_t **out,
-                            struct reason *why) MUST_USE;
+                            struct reason *why);
 /* The same for a file; NULL after a message. */
 json_t *config_file_as(const char *noun, const char *path);
 

@@ -10,10 +10,10 @@
 struct config_files;
 
 /* Runs the server's parsers. CLI_OK, or CLI_USAGE after a message. */
-int config_check_files(const struct config_files *files) MUST_USE;
+[[nodiscard]] int config_check_files(const struct config_files *files);
 /* Also checks the repository patterns, and appends the sentences of node/api/lint.h to
  * warnings. `caisson apply` leaves both to the server, which knows what is stored already. */
-int config_lint(const struct config_files *files, json_t *warnings) MUST_USE;
+[[nodiscard]] int config_lint(const struct config_files *files, json_t *warnings);
 
 #define CONFIG_BACKWARD_RISK "a job that runs again can undo a release or a rollback"
 

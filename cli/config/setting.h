@@ -51,15 +51,15 @@ struct cli_setting {
 
 /* Actions, whose first argument is the name. Without one it is "", which stands for the whole
  * cluster. */
-int cli_setting_show(const struct cli_args *args) MUST_USE;
-int cli_setting_create(const struct cli_args *args) MUST_USE;
-int cli_setting_update(const struct cli_args *args) MUST_USE;
-int cli_setting_delete(const struct cli_args *args) MUST_USE;
-int cli_setting_put(const struct cli_args *args) MUST_USE;
+[[nodiscard]] int cli_setting_show(const struct cli_args *args);
+[[nodiscard]] int cli_setting_create(const struct cli_args *args);
+[[nodiscard]] int cli_setting_update(const struct cli_args *args);
+[[nodiscard]] int cli_setting_delete(const struct cli_args *args);
+[[nodiscard]] int cli_setting_put(const struct cli_args *args);
 /* For spellings that take the name from elsewhere, such as a file. body: taken over, in place of
  * `read`; NULL: call that. */
-int cli_setting_change(const struct cli_args *args, enum setting_verb verb, const char *name,
-                       json_t *body) MUST_USE;
+[[nodiscard]] int cli_setting_change(const struct cli_args *args, enum setting_verb verb,
+                                     const char *name, json_t *body);
 
 /* The further arguments are the arity and the options. */
 #define CLI_SETTING(verb, noun, ...)                                                               \

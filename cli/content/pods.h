@@ -26,9 +26,9 @@ struct pods {
 
 /* ERROR_INVALID, ERROR_TOO_LARGE, ERROR_IO: *out has the pods before the fault. The caller releases
  * out->images either way (json_decref). */
-enum error pods_read(FILE *file, struct pods *out, struct reason *why) MUST_USE;
+enum error pods_read(FILE *file, struct pods *out, struct reason *why);
 /* The same for all pods of the cluster in which this program runs, a page at a time. Also the
  * errors of cli/kubernetes/api.h. */
-enum error pods_list(struct pods *out, struct reason *why) MUST_USE;
+enum error pods_list(struct pods *out, struct reason *why);
 
 #endif

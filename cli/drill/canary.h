@@ -59,7 +59,7 @@ struct drill_canary {
 /* Push the first canary content to the repository and start the clients. ERROR_UNAVAILABLE,
  * ERROR_DENIED: the push failed. */
 enum error drill_canary_start(const struct drill_setup *setup, struct drill_history *history,
-                              struct drill_canary **out, struct reason *why) MUST_USE;
+                              struct drill_canary **out, struct reason *why);
 /* Stops the clients, reads everything a last time at each node, and counts the acknowledged
  * manifests that a node does not return by digest. unread: nodes that did not answer or did not
  * return a tag, so their content is unknown. */

@@ -38,7 +38,7 @@ const char *drill_fault_name(enum drill_fault fault);
 const char *drill_fault_begin(enum drill_fault fault);
 const char *drill_fault_end(enum drill_fault fault);
 /* ERROR_NOT_FOUND: why lists the known faults. */
-enum error drill_fault_parse(const char *name, enum drill_fault *out, struct reason *why) MUST_USE;
+enum error drill_fault_parse(const char *name, enum drill_fault *out, struct reason *why);
 
 #define DRILL_HOOK_MS 60000 /* Time limit of a hook. */
 
@@ -56,24 +56,23 @@ struct drill_faults {
 
 /* Check that this fault can be injected. ERROR_UNSUPPORTED: why gives the reason and a remedy. */
 enum error drill_faults_can(const struct drill_faults *injector, enum drill_fault fault,
-                            struct reason *why) MUST_USE;
+                            struct reason *why);
 /* Perform an action on a node: kill, start, pause, resume, cut, heal, fill, free, freeze, thaw,
  * restart. Blocking, bounded in time. */
 enum error drill_faults_do(const struct drill_faults *injector, const char *action, unsigned node,
-                           struct reason *why) MUST_USE;
+                           struct reason *why);
 /* For a node of a throw-away cluster after the action "start". ERROR_IO: its process has ended, and
  * why has the exit code or the signal. It does not block. */
 enum error drill_faults_check_child(const struct drill_faults *injector, unsigned node,
-                                    struct reason *why) MUST_USE;
+                                    struct reason *why);
 /* Perform the action "rehearse", which is `caisson cluster recover --dry-run -o json` on the node's
  * data directory. It may take as long as setup->max_recovery_ms, if that is longer than the limit
  * of a hook. with_errors and output are as for drill_read_program(). */
 enum error drill_faults_rehearse(const struct drill_faults *injector, unsigned node,
-                                 bool with_errors, struct buffer *output,
-                                 struct reason *why) MUST_USE;
+                                 bool with_errors, struct buffer *output, struct reason *why);
 /* Perform an action on a set of nodes (cli/drill/nodes.h) at the same time, and wait for all of
  * them. Afterwards, *nodes has those on which it failed, and why describes the first failure. */
 enum error drill_faults_do_all(const struct drill_faults *injector, const char *action,
-                               uint32_t *nodes, struct reason *why) MUST_USE;
+                               uint32_t *nodes, struct reason *why);
 
 #endif

@@ -18,10 +18,10 @@ struct drill_freezer {
 /* Make the file image, with size in mkfs's notation, and mount it at the empty directory path. The
  * caller unmounts path, also after an error, and removes image. */
 enum error drill_freezer_open(struct drill_freezer *freezer, const char *image, const char *size,
-                              const char *path, struct reason *why) MUST_USE;
+                              const char *path, struct reason *why);
 /* While it is frozen, writes hang. Thawing what is not frozen is OK. */
 enum error drill_freezer_set(const struct drill_freezer *freezer, bool is_frozen,
-                             struct reason *why) MUST_USE;
+                             struct reason *why);
 /* Thaws. Does nothing for a zeroed freezer, or one that failed to open. */
 void drill_freezer_close(struct drill_freezer *freezer);
 

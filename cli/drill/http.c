@@ -99,9 +99,9 @@ const char *drill_http_reason(const struct drill_http *http, struct reason *out)
         message = json_member_string(json_array_get(json_object_get(body, "errors"), 0), "message");
     }
     if (message != NULL) {
-        (void)fail(out, ERROR_IO, "%s (%s)", message, http->error);
+        reason_set(out, "%s (%s)", message, http->error);
     } else {
-        (void)fail(out, ERROR_IO, "%s", http->error);
+        reason_set(out, "%s", http->error);
     }
     json_decref(body);
     return out->text;

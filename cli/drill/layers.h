@@ -37,26 +37,25 @@ void drill_layers_begin_step(struct drill_layers *layers);
 /* Let each thread push DRILL_LAYERS_PER_RUSH more layers in quick succession, and return as soon as
  * each node has acknowledged one. A fault that follows thus meets layers that have only their first
  * copies. At most once for each step. ERROR_IO names a node; ERROR_CANCELED: a signal. */
-enum error drill_layers_rush(struct drill_layers *layers, struct reason *why) MUST_USE;
+enum error drill_layers_rush(struct drill_layers *layers, struct reason *why);
 /* Push a new layer through each node, and pull each of them through each node. except: the set of
  * nodes to leave out (cli/drill/nodes.h). Requests are repeated for a limited time. At most twice
  * for each step, and once before. ERROR_IO names the node and its answer; ERROR_CANCELED: a signal.
  */
-enum error drill_layers_prove(struct drill_layers *layers, uint32_t except,
-                              struct reason *why) MUST_USE;
+enum error drill_layers_prove(struct drill_layers *layers, uint32_t except, struct reason *why);
 /* The same through the nodes of the standby site, at most once for each step. */
-enum error drill_layers_prove_standby(struct drill_layers *layers, struct reason *why) MUST_USE;
+enum error drill_layers_prove_standby(struct drill_layers *layers, struct reason *why);
 /* Push one new image through the node, and return the digests of its layer and its manifest. At
  * most DRILL_LAYERS_PER_RUSH times in a step without a rush. The errors are as for
  * drill_layers_prove(). */
 enum error drill_layers_push(struct drill_layers *layers, unsigned node, struct digest *layer,
-                             struct digest *manifest, struct reason *why) MUST_USE;
+                             struct digest *manifest, struct reason *why);
 /* Wait for the pushes under way, and pull every acknowledged layer through each node. Sets
  * *verified to the number of layers that all of them returned, and *until_us to the time
  * (drill_now_us()) up to which no other layer was acknowledged. except and the errors are as for
  * drill_layers_prove(). */
 enum error drill_layers_verify(struct drill_layers *layers, uint32_t except, size_t *verified,
-                               uint64_t *until_us, struct reason *why) MUST_USE;
+                               uint64_t *until_us, struct reason *why);
 /* Stop the threads, pull every acknowledged layer at every node, delete the manifests, and free
  * layers. */
 void drill_layers_finish(struct drill_layers *layers, struct drill_layers_end *out);

@@ -373,8 +373,8 @@ static enum error fail_start(const struct drill_local *local, const char *name, 
         lines = last_lines(buffer_view(&log));
         about_log = lines.size > 0 ? "ends with: " : "is empty";
     }
-    (void)fail(why, error, "%s of the temporary cluster did not start: %s; its log %s" BYTES_FMT,
-               name, cause->text, about_log, BYTES_ARG(lines));
+    reason_set(why, "%s of the temporary cluster did not start: %s; its log %s" BYTES_FMT, name,
+               cause->text, about_log, BYTES_ARG(lines));
     buffer_release(&log);
     /* A message is printed as one line. */
     for (char *at = why->text; (at = strchr(at, '\n')) != NULL;) {

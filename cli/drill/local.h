@@ -52,7 +52,7 @@ struct drill_local {
  * drill_local_stop() even after an error. ERROR_UNSUPPORTED: has_network or a disk of its own
  * without root. */
 enum error drill_local_start(struct drill_local *local, struct drill_setup *setup,
-                             const struct drill_local_plan *plan, struct reason *why) MUST_USE;
+                             const struct drill_local_plan *plan, struct reason *why);
 /* injector: those that the drill used. */
 void drill_local_stop(struct drill_local *local, const struct drill_faults *injector);
 

@@ -20,7 +20,7 @@ struct drill_setup;
 /* Fills in the cluster, its nodes and its sites from a response of /api/v1/cluster. scheme is
  * "http" or "https". Without with_standby, the members of a standby site are left out. */
 enum error drill_nodes_read(struct drill_setup *setup, const json_t *view, const char *scheme,
-                            bool with_standby, struct reason *why) MUST_USE;
+                            bool with_standby, struct reason *why);
 
 bool drill_nodes_have(uint32_t nodes, unsigned node);
 /* The number of nodes of both sites. */
@@ -37,8 +37,8 @@ const char *drill_nodes_text(const struct drill_setup *setup, uint32_t nodes,
  * those of the leader's zone. ERROR_UNSUPPORTED: the leader has no zone, there is no such zone, or
  * the other nodes have no majority of the votes; why says what to do. */
 enum error drill_zone_choose(const struct drill_setup *setup, unsigned leader, uint32_t *out,
-                             struct reason *why) MUST_USE;
+                             struct reason *why);
 /* Checks that drill_zone_choose() succeeds whichever node leads. */
-enum error drill_zone_check(const struct drill_setup *setup, struct reason *why) MUST_USE;
+enum error drill_zone_check(const struct drill_setup *setup, struct reason *why);
 
 #endif

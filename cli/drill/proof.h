@@ -40,7 +40,7 @@ bool drill_others_must_serve(size_t n_voters);
  * and out->seen is NULL. */
 enum error drill_prove(enum drill_fault fault, const struct drill_sightings *sightings,
                        size_t n_voters, const char *node, struct drill_proof *out,
-                       struct reason *why) MUST_USE;
+                       struct reason *why);
 /* True if the node gave no answer from from_us on, and was still silent when asked after to_us. */
 bool drill_stayed_away(const struct drill_sightings *sightings, uint64_t from_us, uint64_t to_us);
 

@@ -10,6 +10,6 @@ struct drill_setup;
 
 /* Asks the first node, and blocks. ERROR_UNSUPPORTED, with what to do: a stage would automatically
  * promote the drill's tags from its repository. ERROR_UNAVAILABLE: the node does not tell. */
-enum error drill_repository_check(const struct drill_setup *setup, struct reason *why) MUST_USE;
+enum error drill_repository_check(const struct drill_setup *setup, struct reason *why);
 
 #endif

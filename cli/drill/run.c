@@ -430,7 +430,7 @@ static enum error break_and_repair(struct run *run, struct drill_step *step, str
     error = error == OK ? hold(run, step, why) : error;
     if (error == OK && step->proof.seen == NULL) {
         /* Too late to count, even if it shows now: the others were not tried. */
-        (void)fail(&unseen, ERROR_IO, "the fault was not observed in time: raise --hold");
+        reason_set(&unseen, "the fault was not observed in time: raise --hold");
         proven = prove(run, step, step->victims, &unseen);
         proven = proven == OK ? ERROR_IO : proven;
         step->proof.seen = NULL;

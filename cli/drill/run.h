@@ -55,7 +55,7 @@ struct drill_result {
 enum error drill_run(const struct drill_setup *setup, const struct drill_faults *injector,
                      const enum drill_fault *faults, size_t n_faults,
                      void (*tell)(const char *sentence), struct drill_result *result,
-                     struct reason *why) MUST_USE;
+                     struct reason *why);
 void drill_result_release(struct drill_result *result);
 
 #endif

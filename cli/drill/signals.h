@@ -11,6 +11,6 @@
 /* The signals that end a drill: SIGINT, SIGTERM and SIGHUP. */
 void drill_signals(sigset_t *out);
 /* Wait. Only for the thread of drill_run(). ERROR_CANCELED: one of drill_signals() arrived. */
-enum error drill_sleep(uint64_t ms, struct reason *why) MUST_USE;
+enum error drill_sleep(uint64_t ms, struct reason *why);
 
 #endif

@@ -44,19 +44,18 @@ struct drill_standby {
  * it gives up because the lag is over setup->max_lag_ms. ERROR_IO: a push failed, or the site's own
  * lag is unknown. ERROR_DENIED: the user is no administrator. ERROR_CANCELED: a signal arrived. */
 enum error drill_standby_measure(struct drill_http *http, struct drill_layers *layers,
-                                 struct drill_standby *standby, struct reason *why) MUST_USE;
+                                 struct drill_standby *standby, struct reason *why);
 /* Chooses the node to stop, and checks while it still runs that the action "rehearse" reaches its
  * data directory. Every error says what to check. */
 enum error drill_standby_choose(struct drill_http *http, const struct drill_faults *injector,
-                                struct drill_standby *standby, unsigned *node,
-                                struct reason *why) MUST_USE;
+                                struct drill_standby *standby, unsigned *node, struct reason *why);
 /* Runs the dry run on the stopped node, checks its report, and sets dry_run_us. */
 enum error drill_standby_rehearse(const struct drill_faults *injector, unsigned node,
-                                  struct drill_standby *standby, struct reason *why) MUST_USE;
+                                  struct drill_standby *standby, struct reason *why);
 /* Checks that the output is the report of a dry run on this node after it was stopped, and that it
  * found the files that the node claimed to have. May set is_recovered. Pure. */
 enum error drill_standby_check_report(const struct drill_setup *setup, unsigned node,
                                       struct bytes output, struct drill_standby *standby,
-                                      struct reason *why) MUST_USE;
+                                      struct reason *why);
 
 #endif

@@ -24,6 +24,6 @@ struct drill_take_over {
 /* Only for the thread of drill_run(). *out is filled as far as it got. Missing images are no error.
  * ERROR_CANCELED: a signal arrived. */
 enum error drill_take_over(struct drill_http *http, const struct drill_faults *injector,
-                           struct drill_take_over *out, struct reason *why) MUST_USE;
+                           struct drill_take_over *out, struct reason *why);
 
 #endif

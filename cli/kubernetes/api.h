@@ -18,7 +18,7 @@ bool kubernetes_is_name(const char *name);
 
 /* Reads the environment and the account's files; sends nothing. ERROR_NOT_FOUND: this is no pod, or
  * it has no token. */
-enum error kubernetes_open(struct kubernetes **out, struct reason *why) MUST_USE;
+enum error kubernetes_open(struct kubernetes **out, struct reason *why);
 /* api may be NULL. */
 void kubernetes_close(struct kubernetes *api);
 /* The pod's own. */
@@ -30,11 +30,11 @@ const char *kubernetes_namespace(const struct kubernetes *api);
  * right; ERROR_UNAVAILABLE: no answer, or one that may be different later;
  * ERROR_TOO_LARGE: over 64 MiB, so ask for lists in pages. */
 enum error kubernetes_get(struct kubernetes *api, const char *path, uint64_t retry_ms, json_t **out,
-                          struct reason *why) MUST_USE;
+                          struct reason *why);
 /* Create or change the object at path by server-side apply: the only way to create an object with a
  * role that is limited to its name. ERROR_CONFLICT: it exists, and has another
  * metadata.resourceVersion than object. Other errors as above. */
 enum error kubernetes_apply(struct kubernetes *api, const char *path, const json_t *object,
-                            struct reason *why) MUST_USE;
+                            struct reason *why);
 
 #endif

@@ -16,10 +16,9 @@ struct identity_secret {
 };
 
 /* OK also if it does not exist. Other errors as from kubernetes_open() and kubernetes_get(). */
-enum error identity_secret_read(const char *name, struct identity_secret *out,
-                                struct reason *why) MUST_USE;
+enum error identity_secret_read(const char *name, struct identity_secret *out, struct reason *why);
 /* ERROR_CONFLICT: somebody else has created or changed it since it had that version. */
 enum error identity_secret_write(const char *name, const struct identity_secret *secret,
-                                 struct reason *why) MUST_USE;
+                                 struct reason *why);
 
 #endif

@@ -9,6 +9,6 @@
  * kubernetes_is_name(). The value is "" if the machine lacks the label. Errors are those of
  * kubernetes_open() and kubernetes_get(). */
 enum error machine_label_read(const char *machine, const char *key,
-                              char value[MACHINE_LABEL_MAX + 1], struct reason *why) MUST_USE;
+                              char value[MACHINE_LABEL_MAX + 1], struct reason *why);
 
 #endif

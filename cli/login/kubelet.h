@@ -22,12 +22,12 @@ struct kubelet_request {
 };
 
 /* Read standard input. CLI_OK, or CLI_FAILED after a message. Release the request either way. */
-int kubelet_read(struct kubelet_request *out) MUST_USE;
+[[nodiscard]] int kubelet_read(struct kubelet_request *out);
 void kubelet_release(struct kubelet_request *request);
 /* Print the login for the request's registry, which the kubelet may keep for kept_s seconds.
  * user and password are UTF-8. CLI_OK, or CLI_FAILED after a message. */
-int kubelet_answer(const struct kubelet_request *request, const char *user, const char *password,
-                   uint64_t kept_s) MUST_USE;
+[[nodiscard]] int kubelet_answer(const struct kubelet_request *request, const char *user,
+                                 const char *password, uint64_t kept_s);
 
 /* The registry in an image's name, such as "registry.example.com:5000". The caller free()s it;
  * NULL: the name has none. */

@@ -17,10 +17,10 @@ struct prepare_labels {
  * --zone-label. It changes no file. Returns ERROR_INVALID for a wrong option or a machine without a
  * zone, or an error of machine_label_read(). */
 enum error prepare_labels_learn(const struct prepare_labels *given, struct config *config,
-                                struct zone_file *zone, struct reason *why) MUST_USE;
+                                struct zone_file *zone, struct reason *why);
 /* Leaves the zone for `caisson serve` in a data directory that has a node. Errors are those of
  * zone_file_write(). */
 enum error prepare_labels_save(const char *directory, const struct zone_file *zone,
-                               struct reason *why) MUST_USE;
+                               struct reason *why);
 
 #endif

@@ -16,17 +16,17 @@ struct prepare_order {
     const char *recover_of, *backup;
 };
 
-enum error prepare_found(const struct prepare_order *order, struct reason *why) MUST_USE;
-enum error prepare_recover(const struct prepare_order *order, struct reason *why) MUST_USE;
-enum error prepare_restore(const struct prepare_order *order, struct reason *why) MUST_USE;
+enum error prepare_found(const struct prepare_order *order, struct reason *why);
+enum error prepare_recover(const struct prepare_order *order, struct reason *why);
+enum error prepare_restore(const struct prepare_order *order, struct reason *why);
 /* Print the report that a recovery would give, and change nothing. */
-enum error prepare_compare(const struct config *config, struct reason *why) MUST_USE;
+enum error prepare_compare(const struct config *config, struct reason *why);
 /* Say that the volume already has a node of this cluster, and print the report of its recovery or
  * the notes of a restore again. Kubernetes deletes a pod's log with the pod, and the image has no
  * shell to read files. */
 void prepare_repeat_report(const struct prepare_order *order, const char *cluster);
 /* Ask one member once. Errors as from join_cluster(). */
 enum error prepare_join(const struct config *config, const char (*address)[80], const char *token,
-                        struct reason *why) MUST_USE;
+                        struct reason *why);
 
 #endif

@@ -29,14 +29,13 @@ struct volume {
 
 /* Create the directory, and keep out other runs of this command until *lock is closed (-1 after an
  * error). ERROR_BUSY, also while a node runs there. */
-enum error volume_lock(const char *directory, int *lock, struct reason *why) MUST_USE;
+enum error volume_lock(const char *directory, int *lock, struct reason *why);
 /* Changes nothing. ERROR_FOREIGN: it has other files, or a node of another name. */
-enum error volume_read(const struct config *config, struct volume *out,
-                       struct reason *why) MUST_USE;
+enum error volume_read(const struct config *config, struct volume *out, struct reason *why);
 /* Write the note. replaces: "" for a founding. password NULL: the admin keeps the one it has. */
 enum error volume_begin(const char *directory, const char *replaces, const char *password,
-                        struct reason *why) MUST_USE;
+                        struct reason *why);
 /* Remove the note, if there is one. */
-enum error volume_settle(const char *directory, struct reason *why) MUST_USE;
+enum error volume_settle(const char *directory, struct reason *why);
 
 #endif

@@ -17,11 +17,12 @@ struct cli_client;
 
 /* Like cli_fetch(). names is from cli_pipelines_find(). The call is a GET of a paginated list, and
  * its path lacks the parameter "pipeline". call->most applies to each pipeline. */
-int cli_pipelines_fetch(const struct cli_client *client, const json_t *names,
-                        const struct cli_call *call, json_t **out) MUST_USE;
+[[nodiscard]] int cli_pipelines_fetch(const struct cli_client *client, const json_t *names,
+                                      const struct cli_call *call, json_t **out);
 /* The same, and then print the result as data, or else with the function. */
-int cli_pipelines_show(const struct cli_client *client, const json_t *names,
-                       const struct cli_call *call, void (*print)(const json_t *result)) MUST_USE;
+[[nodiscard]] int cli_pipelines_show(const struct cli_client *client, const json_t *names,
+                                     const struct cli_call *call,
+                                     void (*print)(const json_t *result));
 
 /* The answer of the pipeline at this position, borrowed from such a result; NULL after the last. */
 const json_t *cli_pipelines_answer(const json_t *result, size_t i);

@@ -10,6 +10,6 @@ struct cli_client;
 
 /* pipeline: as the user wrote it, or NULL for all. Returns CLI_OK, or an exit code after a message.
  */
-int cli_board_show(const struct cli_client *client, const char *pipeline) MUST_USE;
+[[nodiscard]] int cli_board_show(const struct cli_client *client, const char *pipeline);
 
 #endif

@@ -34,12 +34,12 @@ enum cli_pick {
  * in the stage that it leaves, or as in the one that it enters. A waiting rollback that withdraws
  * or restores it there comes before all other promotions. CLI_OK, or an exit code after a
  * message: CLI_USAGE if several fit, which it lists. */
-int cli_promotion_find(const struct cli_client *client, const char *text, enum cli_pick pick,
-                       char id[CLI_ID_MAX]) MUST_USE;
+[[nodiscard]] int cli_promotion_find(const struct cli_client *client, const char *text,
+                                     enum cli_pick pick, char id[CLI_ID_MAX]);
 /* The same for a decision, whose verb is "approve", "reject" or "cancel". Unless is_alone, an image
  * may have several open promotions if all are linked; the result is then the first one that the
  * caller may decide. The result may have ended, if the decision would only be a repetition. */
-int cli_promotion_find_decided(const struct cli_client *client, const char *text, const char *verb,
-                               bool is_alone, char id[CLI_ID_MAX]) MUST_USE;
+[[nodiscard]] int cli_promotion_find_decided(const struct cli_client *client, const char *text,
+                                             const char *verb, bool is_alone, char id[CLI_ID_MAX]);
 
 #endif

@@ -13,7 +13,7 @@ struct cli_list;
 
 /* The stages of all --to options, each of which may have several with commas between them. The
  * caller owns *out, a list without repetitions. Returns CLI_OK, or CLI_USAGE after a message. */
-int cli_linked_stages(const struct cli_list *options, json_t **out) MUST_USE;
+[[nodiscard]] int cli_linked_stages(const struct cli_list *options, json_t **out);
 
 /* Print the document of promotion/views/linked_view.h as text or as data, or for -q all ids. */
 void cli_linked_print(const json_t *request);
@@ -24,10 +24,10 @@ void cli_linked_report_commit(const json_t *promotion);
 bool cli_linked_may(const json_t *promotion, const char *verb);
 /* Fetch the linked promotions to which the caller's decision can also apply, and report the others
  * on stderr. The caller owns the list *out. Returns CLI_OK, or an exit code after a message. */
-int cli_linked_fetch(const struct cli_client *client, const json_t *promotion, const char *verb,
-                     json_t **out) MUST_USE;
+[[nodiscard]] int cli_linked_fetch(const struct cli_client *client, const json_t *promotion,
+                                   const char *verb, json_t **out);
 /* Report on stderr for which linked promotions a decision was not recorded. answer: the response
  * to the decision. Returns the exit code, which is CLI_OK if there are none. */
-int cli_linked_report_decisions(const json_t *answer) MUST_USE;
+[[nodiscard]] int cli_linked_report_decisions(const json_t *answer);
 
 #endif

@@ -11,6 +11,6 @@ struct cli_args;
 
 /* Print those of the pipeline that the first argument names; revision NULL: all. Returns the exit
  * code. */
-int cli_pipeline_show_pending(const struct cli_args *args, const char *revision) MUST_USE;
+[[nodiscard]] int cli_pipeline_show_pending(const struct cli_args *args, const char *revision);
 
 #endif

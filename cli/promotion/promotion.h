@@ -75,22 +75,22 @@ bool cli_is_pipeline_name(const char *text);
 
 /* The candidate whose id begins with text, in a pipeline with a valid name; the caller owns *out.
  * CLI_OK, or an exit code after a message. */
-int cli_candidate_get(const struct cli_client *client, const char *pipeline, const char *text,
-                      json_t **out) MUST_USE;
+[[nodiscard]] int cli_candidate_get(const struct cli_client *client, const char *pipeline,
+                                    const char *text, json_t **out);
 
 /* Like cli_request(), for a change that is safe to repeat. It is repeated for up to 15 s while the
  * cluster has no leader or a proxy answers with 502 or 504, and while the registry fetches an
  * image. The call's body is borrowed. *is_first: the first attempt was answered. */
-int cli_request_retrying(const struct cli_client *client, struct cli_call call,
-                         struct cli_reply *reply, bool *is_first) MUST_USE;
+[[nodiscard]] int cli_request_retrying(const struct cli_client *client, struct cli_call call,
+                                       struct cli_reply *reply, bool *is_first);
 /* Request a promotion, and return the exit code. Takes ownership of body. The request is retried
  * as in cli_request_retrying(). key: the idempotency key, or NULL for a random one. wait_ms: how
  * long to wait until the promotion is closed. results: a list that gets the promotion; NULL: print
  * it. */
-int cli_promotion_request(const struct cli_client *client, json_t *body, const char *key,
-                          uint64_t wait_ms, json_t *results) MUST_USE;
+[[nodiscard]] int cli_promotion_request(const struct cli_client *client, json_t *body,
+                                        const char *key, uint64_t wait_ms, json_t *results);
 /* The same for a promotion that was requested earlier. Takes ownership of its document. */
-int cli_promotion_resume(const struct cli_client *client, json_t *promotion, uint64_t wait_ms,
-                         json_t *results) MUST_USE;
+[[nodiscard]] int cli_promotion_resume(const struct cli_client *client, json_t *promotion,
+                                       uint64_t wait_ms, json_t *results);
 
 #endif

@@ -22,8 +22,8 @@ struct cli_rollback {
 
 /* Starts an empty plan. reason and wait may be NULL. Returns CLI_USAGE after a message if wait is
  * no duration. Call cli_rollback_close() in any case. */
-int cli_rollback_open(const struct cli_args *args, const char *reason, const char *wait,
-                      const char *key, struct cli_rollback *out) MUST_USE;
+[[nodiscard]] int cli_rollback_open(const struct cli_args *args, const char *reason,
+                                    const char *wait, const char *key, struct cli_rollback *out);
 void cli_rollback_close(struct cli_rollback *rollback);
 
 /* Restore a release, and point the tag at it unless that is NULL. expect: the digest that the tag
@@ -38,14 +38,14 @@ void cli_rollback_delete_tag(struct cli_rollback *rollback, const char *reposito
 bool cli_rollback_is_empty(const struct cli_rollback *rollback);
 
 /* Request the promotions, print them, and return the exit code. */
-int cli_rollback_request(const struct cli_rollback *rollback) MUST_USE;
+[[nodiscard]] int cli_rollback_request(const struct cli_rollback *rollback);
 /* Like cli_rollback_request(), for the promotions that the key already stands for. is_same: the
  * server found that they belong to the same request. If not, this fails. */
-int cli_rollback_resume(const struct cli_rollback *rollback, const json_t *ids,
-                        bool is_same) MUST_USE;
+[[nodiscard]] int cli_rollback_resume(const struct cli_rollback *rollback, const json_t *ids,
+                                      bool is_same);
 /* Append the server's dry run of each promotion to the list. Returns CLI_OK, also if gates would
  * stop one, or an exit code after a message. */
-int cli_rollback_try(const struct cli_rollback *rollback, json_t *promotions) MUST_USE;
+[[nodiscard]] int cli_rollback_try(const struct cli_rollback *rollback, json_t *promotions);
 
 /* Print on stderr that these open promotions will stop, if there are any. */
 void cli_rollback_note_stops(const json_t *ids);

@@ -18,24 +18,26 @@ struct cli_client;
 
 /* The pipeline that was named, or else all that have both stages, each of which may be NULL. *names
  * is a list of at least one valid name, which the caller owns. It is NULL after a failure. */
-int cli_pipelines_find(const struct cli_client *client, const char *named, const char *stage,
-                       const char *other, json_t **names) MUST_USE;
+[[nodiscard]] int cli_pipelines_find(const struct cli_client *client, const char *named,
+                                     const char *stage, const char *other, json_t **names);
 /* The pipeline that was named, or else the one that has the stage (NULL: the only one). */
-int cli_pipeline_find(const struct cli_client *client, const char *named, const char *stage,
-                      char pipeline[CLI_NAME_MAX]) MUST_USE;
+[[nodiscard]] int cli_pipeline_find(const struct cli_client *client, const char *named,
+                                    const char *stage, char pipeline[CLI_NAME_MAX]);
 /* The pipeline that was named, or else the one that has the repository. to: NULL, or gets the stage
  * that follows the repository's. */
-int cli_pipeline_of(const struct cli_client *client, const char *named, const char *repository,
-                    char pipeline[CLI_NAME_MAX], char to[CLI_NAME_MAX]) MUST_USE;
+[[nodiscard]] int cli_pipeline_of(const struct cli_client *client, const char *named,
+                                  const char *repository, char pipeline[CLI_NAME_MAX],
+                                  char to[CLI_NAME_MAX]);
 
 /* The pipeline and the stage that have the repository. */
-int cli_stage_of(const struct cli_client *client, const char *named, const char *repository,
-                 char pipeline[CLI_NAME_MAX], char stage[CLI_NAME_MAX]) MUST_USE;
+[[nodiscard]] int cli_stage_of(const struct cli_client *client, const char *named,
+                               const char *repository, char pipeline[CLI_NAME_MAX],
+                               char stage[CLI_NAME_MAX]);
 
 #define CLI_INSTANT_MAX (sizeof "&revision=" + 20 + CLOCK_TEXT_MAX)
 
 /* --revision or --at, each of which may be NULL, as the end of a query: "&revision=7", or "". */
-int cli_instant_query(const struct cli_args *args, const char *revision, const char *at,
-                      char query[CLI_INSTANT_MAX]) MUST_USE;
+[[nodiscard]] int cli_instant_query(const struct cli_args *args, const char *revision,
+                                    const char *at, char query[CLI_INSTANT_MAX]);
 
 #endif

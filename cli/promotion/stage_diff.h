@@ -20,8 +20,8 @@ struct cli_comparison {
 
 /* Get the services that differ between two stages. The caller owns *out. It is an error if a
  * pattern matches no service. */
-int cli_services_fetch(const struct cli_client *client, const struct cli_comparison *comparison,
-                       json_t **out) MUST_USE;
+[[nodiscard]] int cli_services_fetch(const struct cli_client *client,
+                                     const struct cli_comparison *comparison, json_t **out);
 /* Print the rows of such a document, why some values are unknown, and any details. */
 void cli_services_print(const json_t *document);
 
@@ -43,9 +43,10 @@ struct cli_all_from {
  * release to items. pipeline may be NULL. targets is a list of stage names, which may be empty;
  * several stages must need the same images. tags are set in addition to each leader's own. If items
  * stays empty after CLI_OK, the user was told that there is nothing to promote. */
-int cli_all_from(const struct cli_client *client, struct cli_all_from *all, const char *pipeline,
-                 const json_t *targets, const struct cli_list *tags, json_t *items) MUST_USE;
+[[nodiscard]] int cli_all_from(const struct cli_client *client, struct cli_all_from *all,
+                               const char *pipeline, const json_t *targets,
+                               const struct cli_list *tags, json_t *items);
 /* After that, ask a person at a terminal whether to promote the items. Scripts are never asked. */
-int cli_all_from_confirm(const struct cli_args *args, const json_t *items) MUST_USE;
+[[nodiscard]] int cli_all_from_confirm(const struct cli_args *args, const json_t *items);
 
 #endif

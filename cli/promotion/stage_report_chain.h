@@ -29,11 +29,11 @@ struct report_chain {
  * digest gets the SHA-256 of the statement. ERROR_DENIED, ERROR_CORRUPT. */
 enum error report_envelope_read(const json_t *envelope, const struct signed_key *key,
                                 const char *type, json_t **out, struct digest *digest,
-                                struct reason *why) MUST_USE;
+                                struct reason *why);
 
 /* Verify the next page. After OK, the caller owns its predicate in *page. */
 enum error report_chain_add(struct report_chain *chain, const json_t *envelope, json_t **page,
-                            struct reason *why) MUST_USE;
+                            struct reason *why);
 /* True if no revision is missing so far, and only promotions could enter the stage. */
 bool report_chain_has_all_releases(const struct report_chain *chain);
 void report_chain_release(struct report_chain *chain);

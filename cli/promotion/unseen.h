@@ -15,12 +15,12 @@
 struct cli_args;
 
 /* The first argument is the image by which the promotion was found. */
-int cli_unseen_confirm_promotion(const struct cli_args *args, const json_t *promotion,
-                                 const char *verb) MUST_USE;
+[[nodiscard]] int cli_unseen_confirm_promotion(const struct cli_args *args, const json_t *promotion,
+                                               const char *verb);
 /* Asks if the stage's record speaks against one of the promotions that an approval is for. */
-int cli_unseen_confirm_warning(const struct cli_args *args, const json_t *promotions) MUST_USE;
+[[nodiscard]] int cli_unseen_confirm_warning(const struct cli_args *args, const json_t *promotions);
 /* change: as GET /api/v1/pipelines/NAME/change returns it. */
-int cli_unseen_confirm_change(const struct cli_args *args, const json_t *change,
-                              const char *verb) MUST_USE;
+[[nodiscard]] int cli_unseen_confirm_change(const struct cli_args *args, const json_t *change,
+                                            const char *verb);
 
 #endif

@@ -17,18 +17,20 @@ struct cli_table;
 #define ONE_IMAGE {1, 1, "specify one image, such as dev/web:1.0 or dev/web@4f53cd"}
 
 /* Read an argument that is only a repository, or REPOSITORY:TAG. No request. */
-int cli_repository_read(const struct cli_client *client, const char *text,
-                        struct cli_image *out) MUST_USE;
-int cli_tag_read(const struct cli_client *client, const char *text, struct cli_image *out) MUST_USE;
+[[nodiscard]] int cli_repository_read(const struct cli_client *client, const char *text,
+                                      struct cli_image *out);
+[[nodiscard]] int cli_tag_read(const struct cli_client *client, const char *text,
+                               struct cli_image *out);
 
 #define CLI_DRILL_REPOSITORY "caisson/drill"
 
 /* The list of the repositories that match a pattern. "" means all, except that a table at a
  * terminal leaves out CLI_DRILL_REPOSITORY. The caller releases the list in any case. */
-int cli_repositories_fetch(const struct cli_client *client, const char *pattern,
-                           json_t **out) MUST_USE;
+[[nodiscard]] int cli_repositories_fetch(const struct cli_client *client, const char *pattern,
+                                         json_t **out);
 /* The same for the one entry that this name stands for. */
-int cli_repository_fetch(const struct cli_client *client, const char *name, json_t **out) MUST_USE;
+[[nodiscard]] int cli_repository_fetch(const struct cli_client *client, const char *name,
+                                       json_t **out);
 
 /* Print a whole list, without the position of a next page. */
 void cli_list_print(json_t *document, void (*print)(const json_t *document));
@@ -40,8 +42,8 @@ void cli_cell_digest(struct cli_table *table, const json_t *value);
 void cli_platforms_fill(const struct cli_client *client, const char *repository, json_t *images);
 
 /* The other lists of `tag list`. since NULL: at any time. */
-int cli_deleted_list(const struct cli_args *args, const char *repository,
-                     const char *since) MUST_USE;
-int cli_expiring_list(const struct cli_args *args) MUST_USE;
+[[nodiscard]] int cli_deleted_list(const struct cli_args *args, const char *repository,
+                                   const char *since);
+[[nodiscard]] int cli_expiring_list(const struct cli_args *args);
 
 #endif

@@ -14,7 +14,7 @@ struct cli_stage_images {
 };
 
 /* Prints the list, and returns the exit code. */
-int cli_stage_images_list(const struct cli_client *client,
-                          const struct cli_stage_images *given) MUST_USE;
+[[nodiscard]] int cli_stage_images_list(const struct cli_client *client,
+                                        const struct cli_stage_images *given);
 
 #endif

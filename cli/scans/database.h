@@ -27,7 +27,7 @@ struct database {
  * was seen to know; that is not asked of a Java index. After any error the loaded one stays in use.
  * Blocks; main thread only. */
 enum error database_refresh(struct database *database, const struct tool *tool,
-                            struct reader *reader, const char *name, struct reason *why) MUST_USE;
+                            struct reader *reader, const char *name, struct reason *why);
 /* It is as at first afterwards. */
 void database_release(struct database *database);
 

@@ -15,6 +15,6 @@ struct cli_client;
  * errors of node/remotes/upstream/reader.h. Appends to gaps what coverage_of_image() finds. */
 enum error fetch_image(const struct cli_client *client, const char *key, const char *repository,
                        const struct digest *digest, const char *directory, json_t *gaps,
-                       struct reason *why) MUST_USE;
+                       struct reason *why);
 
 #endif

@@ -31,13 +31,13 @@ struct job_runner {
 /* Do the jobs of an answer of POST /scans/next, or as many as take a minute, since more urgent ones
  * may have come; asking again gives up the rest. What is wrong with one image is reported as its
  * failure, and is OK here. Errors are those of the worker, or of its way to the registry. */
-enum error jobs_run(struct job_runner *worker, const json_t *jobs, struct reason *why) MUST_USE;
+enum error jobs_run(struct job_runner *worker, const json_t *jobs, struct reason *why);
 
 /* A request of the worker in JSON. body: taken over; NULL: a GET. what: for a refusal, "jobs". *out
  * is the caller's, and NULL without an answer in JSON; out may be NULL. Errors as of
  * endpoint_refused(). */
 enum error jobs_ask(const struct job_runner *worker, const char *path, json_t *body,
-                    const char *what, json_t **out, struct reason *why) MUST_USE;
+                    const char *what, json_t **out, struct reason *why);
 /* A reason as a JSON string, also if it has bytes of a tool that are not UTF-8. */
 json_t *jobs_cause(const struct reason *why);
 

@@ -15,13 +15,12 @@
 
 /* Parse a list, and drop what no match reads: files, and findings. *out is the caller's.
  * ERROR_INVALID, ERROR_TOO_LARGE. */
-enum error package_list_read(struct bytes text, json_t **out, struct reason *why) MUST_USE;
+enum error package_list_read(struct bytes text, json_t **out, struct reason *why);
 
 /* Append text to out, in gzip. ERROR_TOO_LARGE: over the limit of out. */
-enum error package_list_pack(struct bytes text, struct buffer *out, struct reason *why) MUST_USE;
+enum error package_list_pack(struct bytes text, struct buffer *out, struct reason *why);
 /* The reverse. Also ERROR_CORRUPT. */
-enum error package_list_unpack(struct bytes packed, struct buffer *out,
-                               struct reason *why) MUST_USE;
+enum error package_list_unpack(struct bytes packed, struct buffer *out, struct reason *why);
 
 struct package_summary {
     char system[PACKAGE_SYSTEM_MAX]; /* "debian 12.1", without control characters; "": none. */

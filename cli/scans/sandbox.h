@@ -47,7 +47,6 @@ struct sandbox_call {
 /* Run it to its end. Initializes output, which gets its stdout; the caller releases that in any
  * case. ERROR_TIMEOUT, ERROR_TOO_LARGE: it was killed. ERROR_IO: it failed, and why
  * has its last line, which is text from outside. ERROR_UNSUPPORTED: no sandbox can be made here. */
-enum error sandbox_run(const struct sandbox_call *call, struct buffer *output,
-                       struct reason *why) MUST_USE;
+enum error sandbox_run(const struct sandbox_call *call, struct buffer *output, struct reason *why);
 
 #endif

@@ -22,12 +22,12 @@ struct scanner_robot {
 
 /* Find out what has to be done, and whether the registry would do it. Changes nothing. database and
  * java_database, which may be NULL: REPOSITORY:TAG. CLI_OK, or an exit code after a message. */
-int scanner_robot_plan(struct scanner_robot *robot, const struct cli_args *args,
-                       const char *database, const char *java_database) MUST_USE;
+[[nodiscard]] int scanner_robot_plan(struct scanner_robot *robot, const struct cli_args *args,
+                                     const char *database, const char *java_database);
 /* Do that, and say so; for --dry-run, only say it. Does nothing for a robot of zeros. *key: the
  * caller's {"key", "expires"}; NULL: none was made. */
-int scanner_robot_apply(const struct scanner_robot *robot, const struct cli_args *args,
-                        json_t **key) MUST_USE;
+[[nodiscard]] int scanner_robot_apply(const struct scanner_robot *robot,
+                                      const struct cli_args *args, json_t **key);
 /* Change the plan so that the present workers can still log in: the change waits for a vote. */
 void scanner_robot_keep_keys(struct scanner_robot *robot);
 void scanner_robot_release(struct scanner_robot *robot);

@@ -54,7 +54,7 @@ struct tool_result {
  * "trivy" or "grype". program: a path, or NULL to look for name in PATH. limits.time_ms is for a
  * whole scan. There is nothing to close. ERROR_NOT_FOUND: it is not installed. */
 enum error tool_open(struct tool *tool, const char *name, const char *program,
-                     const struct sandbox_limits *limits, struct reason *why) MUST_USE;
+                     const struct sandbox_limits *limits, struct reason *why);
 
 /* For database.h: the files that the archive of a database must have, NULL at the end, and the
  * folder in database->directory where they go. */
@@ -64,21 +64,20 @@ const char *const *tool_database_files(const struct tool *tool,
  * Debian 12, or for a system or language that the earlier database was seen to know, or if a Java
  * index is no SQLite file. */
 enum error tool_database_open(const struct tool *tool, struct tool_database *database,
-                              const struct tool_database *earlier, struct reason *why) MUST_USE;
+                              const struct tool_database *earlier, struct reason *why);
 /* Does it still find the packages of Debian 12 bad? This runs the tool each time. */
 enum error tool_database_check(const struct tool *tool, const struct tool_database *database,
-                               struct reason *why) MUST_USE;
+                               struct reason *why);
 
 /* Scan the one image of an OCI layout: a folder with oci-layout, index.json and blobs/. java_index:
  * NULL for none. gaps: those that are known already. The caller releases result in any case. */
 enum error tool_scan_image(const struct tool *tool, struct tool_database *database,
                            const struct tool_database *java_index, const char *layout,
-                           const json_t *gaps, struct tool_result *result,
-                           struct reason *why) MUST_USE;
+                           const json_t *gaps, struct tool_result *result, struct reason *why);
 /* The same for the `packages` of an earlier result of this tool. */
 enum error tool_scan_packages(const struct tool *tool, struct tool_database *database,
                               struct bytes packages, struct tool_result *result,
-                              struct reason *why) MUST_USE;
+                              struct reason *why);
 void tool_result_release(struct tool_result *result);
 
 #endif

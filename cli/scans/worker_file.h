@@ -35,20 +35,20 @@ struct worker_file {
 };
 
 /* Changes nothing. ERROR_EXISTS: there is such a file; it may be the only copy of a key. */
-enum error worker_file_check_new(const char *path, struct reason *why) MUST_USE;
+enum error worker_file_check_new(const char *path, struct reason *why);
 /* The same; then make the file's directory, and see that it can be written, before anything is
  * changed in the registry. */
-enum error worker_file_prepare(const char *path, struct reason *why) MUST_USE;
+enum error worker_file_prepare(const char *path, struct reason *why);
 /* A file for the client's registry, with a new key pair. Appends the public key as PEM. The client
  * must outlive it. */
 void worker_file_make(struct worker_file *out, const char *scanner, const struct cli_client *client,
                       struct buffer *public_pem);
 /* Write what was made, for its owner alone. password: of the scanner's account. */
 enum error worker_file_write(const struct worker_file *file, const char *password, const char *path,
-                             struct reason *why) MUST_USE;
+                             struct reason *why);
 
 /* ERROR_INVALID with the path and the member; the errors of reading a file. */
-enum error worker_file_read(const char *path, struct worker_file *out, struct reason *why) MUST_USE;
+enum error worker_file_read(const char *path, struct worker_file *out, struct reason *why);
 /* After worker_file_make(), and after worker_file_read() in any case. */
 void worker_file_release(struct worker_file *file);
 

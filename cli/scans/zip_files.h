@@ -16,7 +16,7 @@
  * errors of spool_archive() and tar_read_layer(), or ERROR_TOO_LARGE for too many such files. The
  * caller owns *out in any case. */
 enum error zip_files_search(const char *layout, bool (*is_wanted)(struct bytes name), json_t **out,
-                            struct reason *why) MUST_USE;
+                            struct reason *why);
 
 /* Returns true if the path ends in ".zip", in any case. */
 bool zip_files_is_zip(struct bytes path);

@@ -293,7 +293,7 @@ static void copy_image(struct image_job *job)
                      "the cluster removed it right after it was copied: is the repository a cache, "
                      "or does a retention rule apply?");
     } else if (error == ERROR_NOT_FOUND && tag->is_named) {
-        (void)fail(&why, error, "the source has no such image");
+        reason_set(&why, "the source has no such image");
     } else if (error != OK && job->order.lacks.text[0] != '\0') {
         reason_prefix(&why, "%.200s", job->order.lacks.text);
     }

@@ -29,6 +29,6 @@ struct copy_result {
  * none. Returns OK even if some images failed. An error stops everything, because further ones
  * would fail, too: the cluster is full, or one side does not answer. */
 enum error copy_plan(const struct copy_options *options, struct plan *plan, struct plan *before,
-                     struct copy_result *result, struct reason *why) MUST_USE;
+                     struct copy_result *result, struct reason *why);
 
 #endif

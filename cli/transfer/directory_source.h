@@ -8,6 +8,6 @@
  * GitLab), whether the registry runs or not. location is its rootdirectory, or a directory on the
  * path to docker/registry/v2. Parameters and errors as of source_open. */
 enum error directory_source_open(const struct source_options *given, struct source **out,
-                                 struct reason *why) MUST_USE;
+                                 struct reason *why);
 
 #endif

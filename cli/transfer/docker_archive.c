@@ -143,7 +143,7 @@ static json_t *describe(struct conversion *conversion, const char *path, const c
     char digest[DIGEST_TEXT_MAX], media_type[64];
 
     if (entry == NULL) {
-        (void)fail(why, ERROR_CORRUPT, "the file \"%.200s\" of a Docker archive is missing",
+        reason_set(why, "the file \"%.200s\" of a Docker archive is missing",
                    path != NULL ? path : "");
         return NULL;
     }

@@ -28,7 +28,6 @@ struct docker_archive {
 
 /* Reads the whole archive once. After OK, the caller closes out->made and free()s out->blobs.
  * ERROR_INVALID, ERROR_CORRUPT. */
-enum error docker_archive_read(int descriptor, struct docker_archive *out,
-                               struct reason *why) MUST_USE;
+enum error docker_archive_read(int descriptor, struct docker_archive *out, struct reason *why);
 
 #endif

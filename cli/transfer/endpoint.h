@@ -19,7 +19,7 @@ struct reader;
 
 /* With the client's server and login. Sends nothing yet. */
 enum error endpoint_open(const struct cli_client *client, struct endpoint **out,
-                         struct reason *why) MUST_USE;
+                         struct reason *why);
 void endpoint_close(struct endpoint *endpoint);
 /* Owned by the endpoint (node/remotes/upstream/reader.h). */
 struct reader *endpoint_reader(const struct endpoint *endpoint);
@@ -47,7 +47,7 @@ struct endpoint_answer {
 /* OK: the cluster answered, with any status below 500. ERROR_UNAVAILABLE: it did not answer, or
  * only with server errors. The caller releases the answer in any case. */
 enum error endpoint_ask(struct endpoint *endpoint, const struct endpoint_ask *ask,
-                        struct endpoint_answer *answer, struct reason *why) MUST_USE;
+                        struct endpoint_answer *answer, struct reason *why);
 void endpoint_answer_release(struct endpoint_answer *answer);
 /* Translate an unexpected status: ERROR_NOT_FOUND, ERROR_DENIED and so on, with the cluster's own
  * message. what: the requested thing, "its tags". */

@@ -25,7 +25,7 @@ struct export_choices {
  * pattern. ERROR_INVALID; ERROR_NOT_FOUND: a pattern matches nothing. Call export_choices_release()
  * in any case. */
 enum error export_choices_read(struct source *source, char *const *arguments, size_t n,
-                               struct export_choices *out, struct reason *why) MUST_USE;
+                               struct export_choices *out, struct reason *why);
 void export_choices_release(struct export_choices *choices);
 
 #endif

@@ -52,7 +52,7 @@ struct export_plan {
 
 /* ERROR_NOT_FOUND: one of the arguments chooses nothing. Call export_plan_release() in any case. */
 enum error export_plan_make(const struct export_request *request, struct export_plan *out,
-                            struct reason *why) MUST_USE;
+                            struct reason *why);
 void export_plan_release(struct export_plan *plan);
 
 #endif

@@ -22,6 +22,6 @@ json_t *export_platforms_entries(const struct remote_names *platforms, struct by
  * image has are set. */
 enum error export_platforms_fit(const struct remote_names *platforms, struct source *source,
                                 const char *repository, const struct source_manifest *image,
-                                bool *is_found, bool *out, struct reason *why) MUST_USE;
+                                bool *is_found, bool *out, struct reason *why);
 
 #endif

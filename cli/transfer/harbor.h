@@ -18,7 +18,7 @@
  *
  * Objects that cannot be translated have "problem". names: as for the repositories. */
 enum error harbor_read(const struct source_options *given, const struct names *names, json_t **out,
-                       struct reason *why) MUST_USE;
+                       struct reason *why);
 
 /* --- for tests -------------------------------------------------------------------------------- */
 

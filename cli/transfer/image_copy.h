@@ -28,7 +28,7 @@ void image_copier_sent(struct image_copier *copier, uint64_t *n_blobs, uint64_t 
  * reason: the cluster is full, or one side has not answered several times in a row. */
 void image_copier_count(struct image_copier *copier, enum error error, const struct reason *why);
 /* OK, or why it has given up. why may be NULL. */
-enum error image_copier_status(struct image_copier *copier, struct reason *why) MUST_USE;
+enum error image_copier_status(struct image_copier *copier, struct reason *why);
 
 struct image_order {
     const char *source, *target; /* The repository's names. */
@@ -47,8 +47,7 @@ struct image_order {
 
 /* ERROR_NOT_FOUND: the source has no such manifest. ERROR_CONFLICT: the cluster refused to move the
  * tag; never a refusal by the source. */
-enum error image_copy(struct image_copier *copier, struct image_order *order,
-                      struct reason *why) MUST_USE;
+enum error image_copy(struct image_copier *copier, struct image_order *order, struct reason *why);
 /* Is here, an image that the cluster stores whole, the substitute of the ordered one? If so, the
  * order's results say it. */
 bool image_copy_is_substitute(struct image_copier *copier, struct image_order *order,
@@ -56,12 +55,12 @@ bool image_copy_is_substitute(struct image_copier *copier, struct image_order *o
 /* For an image that the cluster stores whole: copy its new referrers, and those of its platforms,
  * because images can be signed later. */
 enum error image_copy_news(struct image_copier *copier, struct image_order *order,
-                           struct reason *why) MUST_USE;
+                           struct reason *why);
 /* For an image that the cluster has: send the blobs and manifests that it has lost, including those
  * of referrers. Unlike image_copy(), this asks for each of them, because old nodes report a damaged
  * image as whole (node/registry/stored.h). It sets no tag, and image_copier_sent() counts these
  * manifests as blobs. Does nothing if the cluster does not have the image. */
 enum error image_copy_repair(struct image_copier *copier, struct image_order *order,
-                             struct reason *why) MUST_USE;
+                             struct reason *why);
 
 #endif

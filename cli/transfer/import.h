@@ -29,12 +29,12 @@ struct import_order {
         CLI_OPTION("--source-ca-file", (order).from.ca_file)
 
 /* Copy the images, and print the outcome. */
-int import_images(const struct cli_args *args, const struct import_order *order) MUST_USE;
+[[nodiscard]] int import_images(const struct cli_args *args, const struct import_order *order);
 
 /* Check the login and the CA for a source. */
-int import_check_source(const struct source_options *from) MUST_USE;
+[[nodiscard]] int import_check_source(const struct source_options *from);
 /* If the copy would replace tags whose image the source never had, show them and ask. */
-int import_confirm(const struct cli_args *args, const struct copy_options *options,
-                   const struct names *names) MUST_USE;
+[[nodiscard]] int import_confirm(const struct cli_args *args, const struct copy_options *options,
+                                 const struct names *names);
 
 #endif

@@ -27,8 +27,7 @@ struct source_options;
 
 /* A source_open (cli/transfer/source.h). ERROR_UNSUPPORTED: the location is neither a file nor
  * a directory with an index.json. */
-enum error layout_open(const struct source_options *given, struct source **out,
-                       struct reason *why) MUST_USE;
+enum error layout_open(const struct source_options *given, struct source **out, struct reason *why);
 /* Accept lists signed with this key, too, unless the user named another key. Call it before the
  * source's check(). */
 void layout_trust(struct source *source, const struct signed_key *key);
@@ -40,9 +39,9 @@ bool layout_is_signed(const struct source *source);
 /* Read a manifest and compare it with its digest. Initializes out, which the caller always
  * releases. ERROR_NOT_FOUND, without a reason. */
 enum error layout_read_manifest(const struct layout *layout, const struct digest *digest,
-                                struct buffer *out, struct reason *why) MUST_USE;
+                                struct buffer *out, struct reason *why);
 /* Read and parse a manifest, which the caller releases after OK. ERROR_CORRUPT: it is missing. */
 enum error layout_parse_manifest(const struct layout *layout, const struct digest *digest,
-                                 struct manifest *out, struct reason *why) MUST_USE;
+                                 struct manifest *out, struct reason *why);
 
 #endif

@@ -6,6 +6,6 @@
 struct source;
 
 /* The check() of a layout's source_kind: the signer, and every digest. */
-enum error layout_check(struct source *source, struct reason *why) MUST_USE;
+enum error layout_check(struct source *source, struct reason *why);
 
 #endif

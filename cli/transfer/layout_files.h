@@ -51,8 +51,7 @@ bool layout_blob_digest(const char *path, struct digest *out);
 const char *layout_location_name(const char *location);
 /* ERROR_NOT_FOUND: the location does not exist, or is a directory without a layout. Other errors as
  * of spool_archive() and tar_read(). Afterwards, any thread may read. */
-enum error layout_files_open(const char *location, struct layout_files **out,
-                             struct reason *why) MUST_USE;
+enum error layout_files_open(const char *location, struct layout_files **out, struct reason *why);
 /* True for a Docker archive, whose manifests were generated here. */
 bool layout_files_is_docker(const struct layout_files *files);
 void layout_files_close(struct layout_files *files);
@@ -60,20 +59,20 @@ bool layout_file_exists(const struct layout_files *files, enum layout_name name)
 /* Read a whole file of at most limit bytes. Initializes out, which the caller always releases.
  * ERROR_NOT_FOUND, without a reason: the layout has no such file. */
 enum error layout_file_read(const struct layout_files *files, enum layout_name name, size_t limit,
-                            struct buffer *out, struct reason *why) MUST_USE;
+                            struct buffer *out, struct reason *why);
 /* ERROR_NOT_FOUND, without a reason: the layout has no such blob. */
 enum error layout_blob_find(const struct layout_files *files, const struct digest *digest,
-                            struct layout_place *out, struct reason *why) MUST_USE;
+                            struct layout_place *out, struct reason *why);
 /* Reads the bytes into out, which must be empty and have a limit of at least place->size. If the
  * file ends early, out is shorter than that. */
 enum error layout_place_read(const struct layout_place *place, struct buffer *out,
-                             struct reason *why) MUST_USE;
+                             struct reason *why);
 void layout_place_close(struct layout_place *place);
 /* Visit all existing blobs, in any order. */
 enum error layout_blobs_each(const struct layout_files *files, layout_visit_blob visit, void *data,
-                             struct reason *why) MUST_USE;
+                             struct reason *why);
 /* Visit all digests that the layout omits because the other side has them. ERROR_CORRUPT. */
 enum error layout_left_out_each(const struct layout_files *files, layout_visit_blob visit,
-                                void *data, struct reason *why) MUST_USE;
+                                void *data, struct reason *why);
 
 #endif

@@ -23,8 +23,7 @@ struct layout_gaps {
 
 /* Fill in layout->gaps. platforms: those that its signed list names, or NULL; a signed layout may
  * lack only others. ERROR_CORRUPT: it lacks one of these, or a manifest is damaged. */
-enum error layout_gaps_find(struct layout *layout, const json_t *platforms,
-                            struct reason *why) MUST_USE;
+enum error layout_gaps_find(struct layout *layout, const json_t *platforms, struct reason *why);
 void layout_gaps_release(struct layout_gaps *gaps);
 
 #endif

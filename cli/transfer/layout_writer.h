@@ -20,7 +20,7 @@ struct source_stream;
  * export. wanted: the blobs of the new layout, kept by the caller; other existing blobs are removed
  * at the end. ERROR_BUSY: another process writes there. */
 enum error layout_writer_open(const char *location, const struct digest_set *wanted,
-                              struct layout_writer **out, struct reason *why) MUST_USE;
+                              struct layout_writer **out, struct reason *why);
 /* Keeps the written files for the next attempt. */
 void layout_writer_close(struct layout_writer *writer);
 /* Was the blob written already, now or by an earlier attempt? */
@@ -31,14 +31,12 @@ uint64_t layout_writer_room(const struct layout_writer *writer);
 /* Write a blob from a stream. ERROR_DIGEST: the content does not match; ERROR_FULL. After any
  * error, nothing of the blob remains. */
 enum error layout_writer_take(struct layout_writer *writer, const struct digest *digest,
-                              uint64_t size, struct source_stream *stream,
-                              struct reason *why) MUST_USE;
+                              uint64_t size, struct source_stream *stream, struct reason *why);
 /* Like layout_writer_take(), for content that is in memory. */
 enum error layout_writer_put(struct layout_writer *writer, const struct digest *digest,
-                             struct bytes content, struct reason *why) MUST_USE;
+                             struct bytes content, struct reason *why);
 /* Add the other files, except empty ones, then make the layout durable and visible. */
 enum error layout_writer_finish(struct layout_writer *writer,
-                                const struct bytes files[LAYOUT_NAMES],
-                                struct reason *why) MUST_USE;
+                                const struct bytes files[LAYOUT_NAMES], struct reason *why);
 
 #endif

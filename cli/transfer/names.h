@@ -32,13 +32,13 @@ struct names {
  * each with an optional ":TAG", which is a pattern, too, or "@DIGEST"; empty for all; into: prefix
  * of the new names, may be NULL. Borrows the lists. ERROR_INVALID. */
 enum error names_read(const struct cli_list *map, const struct cli_list *only, const char *into,
-                      struct names *out, struct reason *why) MUST_USE;
+                      struct names *out, struct reason *why);
 /* Does FROM match this name of a source's repository? */
 bool names_rule_matches(const struct names_rule *rule, const char *source);
 /* The new name of a source's repository: by the first matching rule, or else unchanged, and below
  * into. ERROR_NOT_FOUND: it is not imported; ERROR_INVALID: the result is not a repository name. */
 enum error names_find(const struct names *names, const char *source, char out[NAME_MAX_SIZE + 1],
-                      struct reason *why) MUST_USE;
+                      struct reason *why);
 
 /* Remove the registry's host from an image's name, by the same rule as Docker and containerd. */
 struct bytes names_without_host(struct bytes name);

@@ -22,7 +22,7 @@ struct pinned {
 
 /* text: references as Kubernetes shows them, [HOST/]REPOSITORY[:TAG]@DIGEST, between white space;
  * '#' begins a comment. ERROR_INVALID: something else, or none; *out is then empty. */
-enum error pinned_parse(struct bytes text, struct pinned *out, struct reason *why) MUST_USE;
+enum error pinned_parse(struct bytes text, struct pinned *out, struct reason *why);
 void pinned_release(struct pinned *pinned);
 /* The index of the first image of the repository, or of the place where it would be. */
 size_t pinned_first(const struct pinned *pinned, const char *repository);

@@ -183,8 +183,8 @@ static enum error check_chosen(const struct filling *filling, const struct sourc
     }
     for (size_t i = 0; i < only->n; i++) {
         if (!filling->has_chosen[i]) {
-            (void)fail(
-                &why, ERROR_NOT_FOUND,
+            reason_set(
+                &why,
                 "'%.150s' matches no repository of the source, which has names such as '%s'; '*' "
                 "matches within one path segment, and '**' matches across segments",
                 only->items[i], filling->example);
@@ -371,8 +371,7 @@ void plan_check_found(struct plan *plan)
 
     for (size_t i = 0; i < plan->names->only->n; i++) {
         if (misses_all_tags(plan, i)) {
-            (void)fail(&why, ERROR_NOT_FOUND, "'%.200s' matches no tag of the source",
-                       plan->names->only->items[i]);
+            reason_set(&why, "'%.200s' matches no tag of the source", plan->names->only->items[i]);
             plan_remark(plan, NULL, why.text, true);
             has_any = true;
         }

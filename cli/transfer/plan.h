@@ -71,7 +71,7 @@ struct plan {
  * ERROR_CONFLICT: two repositories would get the same name; ERROR_INVALID: a rule matches none, or
  * no name is valid; ERROR_TOO_LARGE. */
 enum error plan_imports(struct source *source, const struct names *names, struct plan *out,
-                        struct reason *why) MUST_USE;
+                        struct reason *why);
 void plan_release(struct plan *plan);
 void plan_release_images(struct plan_repository *repository);
 /* repository: may be NULL. Copies both texts. */
@@ -84,7 +84,7 @@ struct plan_repository *plan_find(const struct plan *plan, const char *source);
 /* List the tags of one repository, sorted by name, with zeroed results. ERROR_TOO_LARGE: too many;
  * the list is then empty. */
 enum error plan_list_tags(struct source *source, struct plan_repository *repository,
-                          struct reason *why) MUST_USE;
+                          struct reason *why);
 struct plan_tag *plan_find_tag(const struct plan_repository *repository, const char *name);
 /* The tag of this name, which is inserted if it is new. */
 struct plan_tag *plan_add_tag(struct plan_repository *repository, const char *name);

@@ -13,7 +13,7 @@
 /* Fill in the chosen tags and untagged images, as PLAN_DUE. After an error, those that are known
  * are there all the same. */
 enum error plan_images_list(struct source *source, const struct names *names,
-                            struct plan_repository *repository, struct reason *why) MUST_USE;
+                            struct plan_repository *repository, struct reason *why);
 /* Take over what the previous round knows, and release its images. */
 void plan_images_inherit(struct plan_repository *repository, struct plan_repository *before);
 /* Does anything depend on the platforms and referrers of the images? */

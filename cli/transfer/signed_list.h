@@ -29,17 +29,17 @@ struct signed_list {
 
 /* Parse a public key in PEM, as `caisson signing-key show` prints it, or as 64 hex digits.
  * ERROR_INVALID. */
-enum error signed_key_parse(struct bytes text, struct signed_key *out, struct reason *why) MUST_USE;
+enum error signed_key_parse(struct bytes text, struct signed_key *out, struct reason *why);
 /* Reads all keys of a file, as `caisson signing-key show --all` prints them, and sets *n to their
  * number, which is at least 1. Fails like signed_key_parse(), and if the file is unreadable or has
  * too many keys. */
 enum error signed_keys_read(const char *path, struct signed_key out[SIGNED_KEYS_MAX], size_t *n,
-                            struct reason *why) MUST_USE;
+                            struct reason *why);
 
 /* Read a list that was signed with one of the keys. Call signed_list_release() in any case.
  * ERROR_DENIED: signed with another key; ERROR_CORRUPT: changed after signing, or damaged. */
 enum error signed_list_read(struct bytes text, const struct signed_key *keys, size_t n,
-                            struct signed_list *out, struct reason *why) MUST_USE;
+                            struct signed_list *out, struct reason *why);
 void signed_list_release(struct signed_list *list);
 
 #endif

@@ -14,6 +14,6 @@ const char *spool_compression(struct bytes start);
 /* *out: a descriptor of the plain archive that input has, which the caller closes, as it does
  * input. ERROR_UNSUPPORTED: another compression than gzip and zstd, or no tar archive;
  * ERROR_CORRUPT: damaged or cut short; ERROR_FULL. */
-enum error spool_archive(int input, int *out, struct reason *why) MUST_USE;
+enum error spool_archive(int input, int *out, struct reason *why);
 
 #endif

@@ -67,7 +67,7 @@ struct identity {
 void identity_clear(struct identity *identity);
 /* Reads the identity that a peer sent in X-Caisson-Actor. Returns ERROR_INVALID and leaves
  * identity unchanged if actor is empty, is too long, or contains control characters. */
-enum error identity_from_actor(struct identity *identity, struct bytes actor) MUST_USE;
+enum error identity_from_actor(struct identity *identity, struct bytes actor);
 void identity_node(struct identity *identity, uint64_t node);
 
 /* access_refresh() lets this node catch up with the log before a second decision. The caller

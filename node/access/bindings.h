@@ -25,18 +25,16 @@ struct grant_list {
 /* Append the grants of a member of body, if it has that member; mark: 0 or GRANT_DENIES.
  * ERROR_INVALID with the problem. */
 enum error grants_read(const json_t *body, const char *member, unsigned mark,
-                       struct grant_list *out, struct reason *why) MUST_USE;
+                       struct grant_list *out, struct reason *why);
 /* Append the grants (mark 0) or the refusals (GRANT_DENIES) of a packed list. */
 void grants_unpack(struct bytes packed, unsigned mark, struct grant_list *out);
 void grants_pack(const struct grant_list *list, struct buffer *out);
 /* Add the entries of another list. A grant removes refusals of the same actions and pattern.
  * ERROR_INVALID: too many entries. */
-enum error grants_add(struct grant_list *list, const struct grant_list *more,
-                      struct reason *why) MUST_USE;
+enum error grants_add(struct grant_list *list, const struct grant_list *more, struct reason *why);
 /* Remove the entries of another list, whose patterns must be equal. If a grant is not found, a deny
  * rule is removed instead, because scripts rely on that. ERROR_NOT_FOUND names a missing entry. */
-enum error grants_take(struct grant_list *list, const struct grant_list *less,
-                       struct reason *why) MUST_USE;
+enum error grants_take(struct grant_list *list, const struct grant_list *less, struct reason *why);
 /* The API's form of the grants (mark 0) or refusals (GRANT_DENIES). The caller owns it
  * (json_decref). */
 json_t *grants_json(struct bytes packed, unsigned mark);

@@ -25,11 +25,10 @@ bool token_is_given(struct bytes header, struct bytes *token);
 
 /* Make credentials of a user and a password that did not come in this header. The caller releases
  * them after OK. ERROR_UNAUTHORIZED: empty or too long. */
-enum error credentials_set(struct bytes user, struct bytes password,
-                           struct credentials *out) MUST_USE;
+enum error credentials_set(struct bytes user, struct bytes password, struct credentials *out);
 
 /* Read "Basic ..." into a user and a password. The caller releases them after OK. ERROR_NOT_FOUND:
  * no credentials, or empty ones; ERROR_UNAUTHORIZED: another scheme, or malformed. */
-enum error credentials_read(struct bytes header, struct credentials *out) MUST_USE;
+enum error credentials_read(struct bytes header, struct credentials *out);
 
 #endif

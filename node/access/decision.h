@@ -88,11 +88,10 @@ bool access_may(struct worker *worker, const struct identity *identity, unsigned
  * or empty. Returns OK, ERROR_UNAUTHORIZED if the caller must log in, or ERROR_DENIED if the
  * caller is logged in but lacks permission. */
 enum error access_decide(struct worker *worker, const struct identity *identity, enum access access,
-                         struct bytes repository, struct reason *why) MUST_USE;
+                         struct bytes repository, struct reason *why);
 /* Like access_decide(), for actions. If several are set, permission for one of them is enough. */
 enum error access_check_action(struct worker *worker, const struct identity *identity,
-                               unsigned action, struct bytes repository,
-                               struct reason *why) MUST_USE;
+                               unsigned action, struct bytes repository, struct reason *why);
 /* For refusals with a sentence of their own: returns the clause to append if only the limits of the
  * identity's key prevent these actions, and otherwise "". The text is static. */
 const char *access_limit_note(struct worker *worker, const struct identity *identity,

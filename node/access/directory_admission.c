@@ -18,7 +18,7 @@ static enum admission admit_newcomer(struct catalog_txn *txn, const struct direc
     struct external_identity link;
 
     if (is_free && lookup->groups.n_mapped == 0) {
-        (void)fail(why, ERROR_DENIED,
+        reason_set(why,
                    "you have an account in the directory %s, but none of your groups is mapped to "
                    "this registry: ask an administrator to map one with \"caisson group create\"",
                    lookup->provider);
@@ -31,7 +31,7 @@ static enum admission admit_newcomer(struct catalog_txn *txn, const struct direc
         link.id.size == 0) {
         return ADMISSION_CHANGED;
     }
-    (void)fail(why, ERROR_CONFLICT,
+    reason_set(why,
                "the name %s belongs to another account in this registry: if both are the same "
                "person, link them with \"caisson user link\"",
                user);
@@ -54,13 +54,12 @@ enum admission directory_admission(struct catalog_txn *txn, const struct directo
         (void)account_name_of_person(txn, bytes_of_string(person->name), user);
     }
     if (person->state == PERSON_HIDDEN) {
-        (void)fail(why, ERROR_DENIED, "in the directory %s, %.420s", lookup->provider,
-                   lookup->hidden.text);
+        reason_set(why, "in the directory %s, %.420s", lookup->provider, lookup->hidden.text);
         return ADMISSION_HIDDEN;
     }
     /* Whether a lock still holds, the directory decides when it gets the password. */
     if (person->state != PERSON_ACTIVE && person->state != PERSON_LOCKED) {
-        (void)fail(why, ERROR_UNAUTHORIZED, "%s", person_state_text(person->state));
+        reason_set(why, "%s", person_state_text(person->state));
         return ADMISSION_CLOSED;
     }
     if (!is_known) {

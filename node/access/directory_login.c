@@ -196,7 +196,7 @@ static void finish(struct login *login, enum error error)
 static void ask_for_change(struct login_check *check)
 {
     check->must_change = true;
-    (void)fail(&check->why, ERROR_UNAUTHORIZED,
+    reason_set(&check->why,
                "this password is temporary or has expired: change it in your company's directory, "
                "then log in with the new one");
 }
@@ -246,7 +246,7 @@ static void give_up(struct login *login)
 static void note_outage(struct login *login)
 {
     if (!login->has_outage) {
-        (void)fail(&login->outage, ERROR_UNAVAILABLE, "the directory %s cannot be queried: %.380s",
+        reason_set(&login->outage, "the directory %s cannot be queried: %.380s",
                    login->lookup.provider, login->lookup.why.text);
     }
     login->has_outage = true;

@@ -20,8 +20,7 @@ struct digest;
 /* Write the key into out, which is empty. now_s: seconds since 1970. ERROR_NOT_FOUND: there is no
  * such account, or no key for tokens (call cluster_token_key_ensure() first). */
 enum error image_key_write(struct catalog_txn *txn, struct bytes scanner, struct bytes repository,
-                           const struct digest *digest, uint64_t now_s,
-                           struct buffer *out) MUST_USE;
+                           const struct digest *digest, uint64_t now_s, struct buffer *out);
 
 /* Is this the access of such a key? NULL is allowed: false. */
 bool image_key_is(const json_t *access);

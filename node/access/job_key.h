@@ -32,10 +32,10 @@ struct job_key {
 json_t *job_of_claims(struct catalog_txn *txn, const struct trust_rule *rule, const json_t *claims);
 /* ERROR_TOO_LARGE: job is too long. */
 enum error job_key_write(const struct token_key *key, struct bytes user, uint64_t revision,
-                         json_t *job, uint64_t now_s, uint64_t life_s, struct buffer *out) MUST_USE;
+                         json_t *job, uint64_t now_s, uint64_t life_s, struct buffer *out);
 /* known: node/access/signature_cache.h, or NULL. ERROR_UNAUTHORIZED: not a key of this cluster,
  * expired, or its rule changed. */
 enum error job_key_read(struct catalog_txn *txn, struct signature_cache *known, struct bytes text,
-                        uint64_t now_s, struct job_key *out) MUST_USE;
+                        uint64_t now_s, struct job_key *out);
 
 #endif

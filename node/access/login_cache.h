@@ -27,8 +27,7 @@ void login_cache_put(struct login_cache *cache, const struct login_check *check,
                      uint64_t offline_ms);
 /* OK: the password was right, and the account is set in the check. ERROR_UNAUTHORIZED: it was
  * wrong. ERROR_CANCELED: a miss. is_offline: accept a stale entry. */
-enum error login_cache_get(struct login_cache *cache, struct login_check *check,
-                           bool is_offline) MUST_USE;
+enum error login_cache_get(struct login_cache *cache, struct login_check *check, bool is_offline);
 
 /* Continue the check as this account; the password is wiped. */
 void login_become(struct login_check *check, struct bytes user, uint64_t revision);

@@ -20,7 +20,7 @@ bool next_stage_is_frozen(struct catalog_txn *txn, struct bytes repository, uint
 /* ERROR_DENIED if every next stage would refuse the tag, because it may not be set there or
  * permanently names another image. *why is the reason of the first. */
 enum error next_stage_takes_tag(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
-                                const struct digest *digest, struct reason *why) MUST_USE;
+                                const struct digest *digest, struct reason *why);
 
 /* Append the name of a stage that takes images of the repository. False: there is none. */
 bool next_stage_name(struct catalog_txn *txn, struct bytes repository, struct buffer *out);

@@ -20,7 +20,6 @@ bool refresh_token_write(struct catalog_txn *txn, const struct user_record *user
                          struct buffer *out);
 /* Read the user's record, with its name borrowed from text. ERROR_UNAUTHORIZED: the token is not
  * valid. */
-enum error refresh_token_read(struct catalog_txn *txn, struct bytes text,
-                              struct user_record *user) MUST_USE;
+enum error refresh_token_read(struct catalog_txn *txn, struct bytes text, struct user_record *user);
 
 #endif

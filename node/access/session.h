@@ -33,10 +33,10 @@ void session_begin(struct session_login *session, struct bytes user, uint64_t st
 /* Extend the session, and append its text to out. ERROR_UNAUTHORIZED: the user was removed;
  * ERROR_UNAVAILABLE. */
 enum error session_write(struct catalog *catalog, struct session_login *session, uint64_t now_ms,
-                         struct buffer *out) MUST_USE;
+                         struct buffer *out);
 /* ERROR_UNAUTHORIZED: the session is not valid, or no longer. */
 enum error session_read(struct catalog *catalog, struct bytes text, uint64_t now_ms,
-                        struct session_login *out) MUST_USE;
+                        struct session_login *out);
 bool session_wants_renewal(const struct session_login *session, uint64_t now_ms);
 struct bytes session_user(const struct session_login *session);
 /* What must stay true for a session that was read. */

@@ -32,7 +32,7 @@ struct token_key;
  * for a header. */
 enum error token_write(const struct token_key *key, struct bytes user, uint64_t revision,
                        struct bytes login_key, json_t *access, json_t *job, uint64_t now_s,
-                       struct buffer *out) MUST_USE;
+                       struct buffer *out);
 
 /* A parsed and verified token. user (at most ACTOR_MAX bytes) and access are borrowed from claims,
  * which the caller frees (json_decref). */
@@ -49,12 +49,11 @@ struct token {
 /* known: node/access/signature_cache.h, or NULL. ERROR_UNAUTHORIZED: not signed by this cluster,
  * expired, its user has changed since, or the key that it was made with has ended. */
 enum error token_read(struct catalog_txn *txn, struct signature_cache *known, struct bytes text,
-                      uint64_t now_s, struct token *out) MUST_USE;
+                      uint64_t now_s, struct token *out);
 
 /* Sign claims with a key of the cluster, for texts with an audience of their own
  * (node/access/job_key.h). ERROR_TOO_LARGE: they do not fit into a header. */
-enum error token_sign(const struct token_key *key, const json_t *claims,
-                      struct buffer *out) MUST_USE;
+enum error token_sign(const struct token_key *key, const json_t *claims, struct buffer *out);
 /* The claims of a text that this cluster signed with a key that is still valid, or NULL. known: as
  * above. The caller frees them (json_decref). */
 json_t *token_claims(struct catalog_txn *txn, struct signature_cache *known, struct bytes text,

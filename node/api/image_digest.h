@@ -16,9 +16,9 @@ struct exchange;
  * repository stands for all that the caller may pull from or push to. Unknown digests are OK. */
 enum error image_digest_check(const struct exchange *exchange, struct catalog_txn *txn,
                               struct bytes repository, const struct digest *digest,
-                              struct reason *why) MUST_USE;
+                              struct reason *why);
 /* The digest that a name stands for: itself, or that of the repository's tag. */
 enum error image_digest_find(struct catalog_txn *txn, struct bytes repository, struct bytes name,
-                             struct digest *out) MUST_USE;
+                             struct digest *out);
 
 #endif

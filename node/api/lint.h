@@ -14,7 +14,7 @@ struct pattern_scope;
 struct worker;
 
 /* Parses a pipeline, and appends sentences to warnings. ERROR_INVALID. */
-enum error lint_pipeline(const json_t *document, json_t *warnings, struct reason *why) MUST_USE;
+enum error lint_pipeline(const json_t *document, json_t *warnings, struct reason *why);
 /* Appends the sentences about a setting, each with its kind and name. kind is a list of
  * node/api/config/kinds.h; other kinds and invalid settings have no warnings. Only a scope with a
  * catalog can tell whether users and groups exist. */

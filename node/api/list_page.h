@@ -41,9 +41,9 @@ struct list_page {
 /* For the view of a list: read the query; without n, the page has n_default items. name_max: as
  * above. ERROR_INVALID. */
 enum error list_page_begin(struct api_call *call, uint64_t n_default, size_t name_max,
-                           struct list_page *out) MUST_USE;
+                           struct list_page *out);
 /* ERROR_INVALID, for a position that does not fit the list. */
-enum error list_page_invalid(struct api_call *call) MUST_USE;
+enum error list_page_invalid(struct api_call *call);
 /* Count the item at this position. False: the page is full without it; end the walk. */
 bool list_page_take(struct list_page *page, const struct list_position *position);
 /* Did the page refuse an item? */

@@ -197,17 +197,16 @@ struct bytes api_query(const struct api_call *call, const char *key);
 /* Reads a numeric query parameter, or uses fallback if it is missing. Returns ERROR_INVALID
  * unless the value is a number from 0 to max. */
 enum error api_query_uint(struct api_call *call, const char *key, uint64_t fallback, uint64_t max,
-                          uint64_t *out) MUST_USE;
+                          uint64_t *out);
 /* Returns ERROR_INVALID if the body has a field that is not in allowed, a NULL-terminated list.
  * place names the body in messages, such as "the freeze". */
-enum error api_check_members(struct api_call *call, const char *place,
-                             const char *const *allowed) MUST_USE;
+enum error api_check_members(struct api_call *call, const char *place, const char *const *allowed);
 /* Returns the object of this kind (such as "issuers") and name from the files that are being
  * applied, or NULL. The object need not be in the catalog yet. */
 const json_t *api_in_same_files(const struct api_call *call, const char *kind, struct bytes name);
 /* Returns ERROR_NOT_FOUND, with a message that names the missing object of this kind and
  * suggests `caisson <command> list`. */
-enum error api_not_found(struct api_call *call, const char *kind, const char *command) MUST_USE;
+enum error api_not_found(struct api_call *call, const char *kind, const char *command);
 /* Returns the response for a change that only waits for a pipeline's vote
  * (promotion/changes/vote.h). It has the fields "state" (which is "waiting"), "pipeline",
  * "revision", "agreed", "wanted" and "message". The caller owns the result. */

@@ -21,7 +21,7 @@ bool query_is(struct exchange *exchange, const char *key, const char *wanted);
 
 /* Load the pipeline that the query names; the caller releases it. ERROR_INVALID, ERROR_NOT_FOUND.
  */
-enum error query_pipeline(struct api_call *call, struct pipeline **out) MUST_USE;
+enum error query_pipeline(struct api_call *call, struct pipeline **out);
 
 /* Does any pipeline have a stage of this name? */
 bool stage_exists(struct catalog_txn *txn, struct bytes name);

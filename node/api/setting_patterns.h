@@ -46,7 +46,7 @@ void setting_patterns_walk(const struct pattern_scope *scope, const char *kind,
  * problem or null, for pattern_notes() (node/api/pattern_matches.h). */
 enum error setting_patterns_check(const struct pattern_scope *scope, const char *kind,
                                   const json_t *setting, const json_t *stored, json_t *seen,
-                                  struct reason *why) MUST_USE;
+                                  struct reason *why);
 /* Find the setting that a request replaces in the list of its kind. name: from the request's path;
  * if it is empty, the body's pattern is the name. Borrowed from the list; NULL: there is none. */
 const json_t *setting_find_stored(const json_t *list, struct bytes name, const json_t *body);

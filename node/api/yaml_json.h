@@ -18,8 +18,8 @@
  *
  * Duplicate keys and a second document are refused. The caller releases *out. ERROR_INVALID with
  * "line 3: the problem", ERROR_TOO_LARGE. */
-enum error yaml_to_json(struct bytes text, json_t **out, struct reason *why) MUST_USE;
+enum error yaml_to_json(struct bytes text, json_t **out, struct reason *why);
 /* The same for a file with any number of documents: an array of those that are not empty. */
-enum error yaml_all_to_json(struct bytes text, json_t **out, struct reason *why) MUST_USE;
+enum error yaml_all_to_json(struct bytes text, json_t **out, struct reason *why);
 
 #endif

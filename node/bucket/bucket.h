@@ -50,9 +50,9 @@ uint64_t bucket_time_ms(uint64_t ms);
 
 /* Checks whether a read may be sent. Returns ERROR_UNAVAILABLE if there is no bucket, or if it
  * is down, in which case the reason includes the bucket's own message. */
-enum error bucket_check_up(struct bucket *bucket, struct reason *why) MUST_USE;
+enum error bucket_check_up(struct bucket *bucket, struct reason *why);
 /* Like bucket_check_up(), with a reason that is safe to show to users who may only pull. */
-enum error bucket_check_up_public(struct bucket *bucket, struct reason *why) MUST_USE;
+enum error bucket_check_up_public(struct bucket *bucket, struct reason *why);
 /* Returns a request's reason for users who may only pull. It omits the server's own message,
  * which may name accounts and policies. */
 struct reason bucket_public_reason(const struct s3_request *request, const struct reason *why);

@@ -81,10 +81,11 @@ static bool refuse_unreadable(const struct blob_answer *answer)
         return false;
     }
     retrier_wish(answer->worker->bucket, &name.digest);
-    fail(&why, ERROR_UNAVAILABLE,
-         "the bucket's object of this blob is unreadable (%s: %s): push the image again, or ask "
-         "an administrator to restore it",
-         fault_cause_name(object.fault.cause), object.fault.text);
+    reason_set(
+        &why,
+        "the bucket's object of this blob is unreadable (%s: %s): push the image again, or ask "
+        "an administrator to restore it",
+        fault_cause_name(object.fault.cause), object.fault.text);
     exchange_fail_later(answer->exchange, DOWNLOAD_RETRY_S, &why);
     return true;
 }

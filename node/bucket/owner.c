@@ -60,20 +60,18 @@ static enum bucket_owner judge(const struct bucket *bucket, struct reason *why)
     char cluster[OWNER_ID_SIZE];
 
     if (watch->request.result == S3_NO_KEY) {
-        fail(why, ERROR_FOREIGN,
-             "the bucket has no " OWNER_FILE ": if it is the right one, run `caisson bucket "
-             "take-over`");
+        reason_set(why,
+                   "the bucket has no " OWNER_FILE ": if it is the right one, run `caisson bucket "
+                   "take-over`");
         return BUCKET_OWNER_MISSING;
     }
     if (owner_parse(buffer_view(&watch->file), cluster) != OK) {
-        fail(why, ERROR_FOREIGN,
-             "the bucket's " OWNER_FILE
-             " specifies no cluster: `caisson bucket take-over` rewrites it");
+        reason_set(why, "the bucket's " OWNER_FILE
+                        " specifies no cluster: `caisson bucket take-over` rewrites it");
         return BUCKET_OWNER_OTHER;
     }
     if (strcmp(cluster, bucket->home->self->cluster) != 0) {
-        fail(why, ERROR_FOREIGN, "the bucket's " OWNER_FILE " specifies another cluster, %s",
-             cluster);
+        reason_set(why, "the bucket's " OWNER_FILE " specifies another cluster, %s", cluster);
         return BUCKET_OWNER_OTHER;
     }
     return BUCKET_OWNER_SELF;
@@ -115,7 +113,7 @@ static void read_cb(struct s3_request *request, enum error error, const struct r
         bucket_note_failure(bucket, request, why);
     }
     if (!is_answer && !was_known) {
-        fail(&watch->why, error, OWNER_FILE " cannot be read: %s", why->text);
+        reason_set(&watch->why, OWNER_FILE " cannot be read: %s", why->text);
     }
     if (!is_answer || watch->owner == BUCKET_OWNER_MISSING) {
         owner_soon(bucket, PROBE_MS);
@@ -199,7 +197,7 @@ void owner_forget(struct bucket *bucket)
     s3_cancel(&watch->request);
     watch->is_reading = false;
     watch->owner = BUCKET_OWNER_UNKNOWN;
-    fail(&watch->why, ERROR_UNAVAILABLE, OWNER_FILE " was not read yet");
+    reason_set(&watch->why, OWNER_FILE " was not read yet");
 }
 
 void owner_open(struct bucket *bucket)

@@ -19,7 +19,7 @@
 /* The content of the file, for a cluster's id. */
 void owner_format(const char *cluster, struct buffer *out);
 /* ERROR_INVALID: it is no such file. */
-enum error owner_parse(struct bytes file, char cluster[OWNER_ID_SIZE]) MUST_USE;
+enum error owner_parse(struct bytes file, char cluster[OWNER_ID_SIZE]);
 
 /* A wait for a fresh read of the file, embedded in its owner. */
 struct owner_wait {

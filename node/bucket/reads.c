@@ -59,8 +59,8 @@ void reads_note(struct reads *reads, const struct s3_request *request, const str
     enum s3_result result = request->result;
 
     if (result != S3_OK) {
-        fail(out, ERROR_UNAVAILABLE, "the bucket did not return this blob: %.400s",
-             bucket_public_reason(request, why).text);
+        reason_set(out, "the bucket did not return this blob: %.400s",
+                   bucket_public_reason(request, why).text);
     }
     if (result == S3_OK || result == S3_NO_KEY || result == S3_WRONG_RANGE ||
         request->is_archived) {

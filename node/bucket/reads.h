@@ -43,7 +43,7 @@ bool reads_name(struct reads *reads, const struct digest *digest, struct object_
 /* The name and key of the content's object. ERROR_UNAVAILABLE: it has none, it hangs, or the
  * bucket is down. */
 enum error reads_find(struct reads *reads, const struct digest *digest, struct object_name *name,
-                      char key[OBJECT_KEY_MAX], struct reason *why) MUST_USE;
+                      char key[OBJECT_KEY_MAX], struct reason *why);
 /* Tell the bucket how a GET ended. If it failed, out gets a sentence for the client. A failure may
  * be of this key alone, so it only makes the node read owner.json. */
 void reads_note(struct reads *reads, const struct s3_request *request, const struct reason *why,

@@ -181,7 +181,7 @@ static void expect(struct trial *trial, bool is_true, const char *otherwise)
 
 static void note_unknown(struct trial *trial, enum trial_check check, const char *why)
 {
-    (void)fail(&trial->outcome.checks[check].why_unknown, ERROR_PEER, "%s", why);
+    reason_set(&trial->outcome.checks[check].why_unknown, "%s", why);
 }
 
 static void take_owner(struct trial *trial)

@@ -240,8 +240,8 @@ static void pruned_cb(struct periodic_proposal *request, enum error error,
     struct reason *why = &verifier->why_pruned;
 
     if (why->text[0] == '\0' && (error != OK || result->error != OK)) {
-        fail(why, ERROR_UNAVAILABLE, "cannot record what was deleted: %s",
-             error != OK ? error_text(error) : result->why.text);
+        reason_set(why, "cannot record what was deleted: %s",
+                   error != OK ? error_text(error) : result->why.text);
     }
     finish(verifier, why->text[0] != '\0' ? why->text : NULL);
 }

@@ -37,7 +37,7 @@ struct verify_order {
 
 /* The run begins on the home worker. ERROR_BUSY: another is under way. */
 enum error bucket_verify_start(struct bucket *bucket, const struct verify_order *order,
-                               struct verify_report *out, struct reason *why) MUST_USE;
+                               struct verify_report *out, struct reason *why);
 /* Get the report on the newest run, at most a second old. False: this node has had no run. */
 bool bucket_verify_report(struct bucket *bucket, struct verify_report *out);
 /* The keys that the last complete run of this node found unknown or foreign. */

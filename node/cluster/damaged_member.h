@@ -19,8 +19,8 @@
 #define GIVEN_UP_FILE "given-up.json"
 
 bool damaged_member_is_marked(const char *directory);
-enum error damaged_member_mark(const char *directory, struct reason *why) MUST_USE;
-enum error damaged_member_clear(const char *directory, struct reason *why) MUST_USE;
-enum error damaged_member_finish(const char *directory, struct reason *why) MUST_USE;
+enum error damaged_member_mark(const char *directory, struct reason *why);
+enum error damaged_member_clear(const char *directory, struct reason *why);
+enum error damaged_member_finish(const char *directory, struct reason *why);
 
 #endif

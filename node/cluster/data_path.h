@@ -16,9 +16,9 @@ bool data_path_has_files(const char *directory, const char *name);
 /* Renames a file or directory. A missing source is no error, because an interrupted earlier attempt
  * may have moved it. */
 enum error data_path_move(const char *directory, const char *from, const char *to,
-                          struct reason *why) MUST_USE;
+                          struct reason *why);
 /* Removes a file, or a directory with its content, without following symbolic links. A missing one
  * is no error. */
-enum error data_path_remove(const char *directory, const char *name, struct reason *why) MUST_USE;
+enum error data_path_remove(const char *directory, const char *name, struct reason *why);
 
 #endif

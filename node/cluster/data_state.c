@@ -262,7 +262,7 @@ static void advise_join(const struct data_state *data_state, const char *config_
     } else if (strcmp(config_file, INSTALLED_CONFIG) != 0) {
         snprintf(place, sizeof place, " --config %s", SHELL_WORD(config_file));
     }
-    (void)fail(out, data_state->error,
+    reason_set(out,
                "%s, run `caisson join-token create` on %s, and `caisson cluster join "
                "--keep-content%s%s --peer PEER --token TOKEN` here%s",
                may_be_last ? "Keep its files. If the other nodes have a quorum"
@@ -277,7 +277,7 @@ static void advise_join(const struct data_state *data_state, const char *config_
 
 void data_state_advise_recovery(const char *directory, struct reason *out)
 {
-    (void)fail(out, ERROR_EXISTS,
+    reason_set(out,
                "stop this node, run `caisson cluster recover --data-dir %s`, start it, and join "
                "the other machines to it",
                SHELL_WORD(directory));
@@ -288,7 +288,7 @@ static void advise_stranded(const struct data_state *data_state, struct reason *
     struct reason recovery;
 
     data_state_advise_recovery(data_state->directory, &recovery);
-    (void)fail(out, data_state->error,
+    reason_set(out,
                "This node may have the only copy of the registry. Unless its own cluster can get a "
                "quorum again, %.250s. Only after a restore from a backup, join that cluster with "
                "--force",
@@ -307,27 +307,25 @@ void data_state_advise(const struct data_state *data_state, const char *config_f
     case DATA_UNKNOWN: /* Its finding has the advice. */
         break;
     case DATA_EMPTY:
-        (void)fail(out, data_state->error,
+        reason_set(out,
                    "For a new node, run `caisson cluster init` or `caisson cluster join`, or start "
                    "a single-node registry with `caisson serve --init`");
         break;
     case DATA_UNMOUNTED:
         (void)mount_table_lacks(MOUNT_TABLE_FILES, data_state->directory, mount_point);
-        (void)fail(out, data_state->error,
-                   "Run `mount %s`. If that disk is no longer used, remove its line",
+        reason_set(out, "Run `mount %s`. If that disk is no longer used, remove its line",
                    SHELL_WORD(mount_point));
         break;
     case DATA_RESTORING:
-        (void)fail(out, data_state->error,
+        reason_set(out,
                    "Run the same command again, or give the restore up with `caisson cluster join "
                    "--force`");
         break;
     case DATA_RECOVERING:
-        (void)fail(out, data_state->error,
-                   "Run `caisson cluster recover --data-dir %s` to finish it", directory);
+        reason_set(out, "Run `caisson cluster recover --data-dir %s` to finish it", directory);
         break;
     case DATA_CONTRADICTED:
-        (void)fail(out, data_state->error,
+        reason_set(out,
                    "Do not empty this node's data directory: it may have the only copy. Stop the "
                    "others, and run `caisson cluster recover --data-dir %s` here. The recovery "
                    "discards the changes that they have accepted since",

@@ -64,6 +64,6 @@ enum error data_state_fail(const struct data_state *data_state, const char *conf
                            struct reason *why);
 /* Returns OK if the directory is vacant, ERROR_EXISTS if it has a member, or else as above. */
 enum error data_state_check_vacant(const struct data_state *data_state, const char *config_file,
-                                   struct reason *why) MUST_USE;
+                                   struct reason *why);
 
 #endif

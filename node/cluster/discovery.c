@@ -89,12 +89,11 @@ void discovery_judge(struct bytes answer, const char *nonce, const char *secret,
         out->is_proven = secret != NULL && check_proof(body, nonce, secret, out) == OK;
     } else if (is_named && bytes_equal_string(state, "empty")) {
         out->state = PEER_EMPTY;
-        (void)fail(&out->why, ERROR_NOT_FOUND, "%s is empty", out->name);
+        reason_set(&out->why, "%s is empty", out->name);
     } else if (is_named && bytes_equal_string(state, "stopped")) {
-        (void)fail(&out->why, ERROR_UNAVAILABLE, "%s has data, but is not running with it",
-                   out->name);
+        reason_set(&out->why, "%s has data, but is not running with it", out->name);
     } else {
-        (void)fail(&out->why, ERROR_PEER, "the response did not come from a node's data address");
+        reason_set(&out->why, "the response did not come from a node's data address");
     }
     json_decref(body);
 }
@@ -136,11 +135,11 @@ void discovery_ask(const char *address, const char *secret, struct discovered *o
     } else if (http->status == 200) {
         discovery_judge(buffer_view(&answer), nonce, secret, out);
     } else if (http->status == 403 || http->status == 404) {
-        (void)fail(&out->why, ERROR_UNSUPPORTED,
+        reason_set(&out->why,
                    "its version does not support join secrets, or this is not a data address (%ld)",
                    http->status);
     } else {
-        (void)fail(&out->why, ERROR_UNAVAILABLE, "it responded with status %ld", http->status);
+        reason_set(&out->why, "it responded with status %ld", http->status);
     }
     buffer_release(&answer);
     blocking_free(http);

@@ -101,7 +101,7 @@ enum error fence_notice_make(struct catalog_txn *txn, const struct node_identity
         error = sign(facts, buffer_view(&cas.key), out, why);
         json_decref(facts);
     } else {
-        (void)fail(why, error, "the Raft log does not contain the CA of the cluster");
+        reason_set(why, "the Raft log does not contain the CA of the cluster");
     }
     cluster_cas_release(&cas);
     return error;
@@ -212,7 +212,7 @@ static bool fetch(const char *peer, const char *from, struct buffer *out, struct
     buffer_clear(out);
     is_found = blocking_run(http, out) && http->status == 200;
     if (!is_found) {
-        (void)fail(why, ERROR_NOT_FOUND, "%s does not confirm a take-over: %s", peer,
+        reason_set(why, "%s does not confirm a take-over: %s", peer,
                    http->status == 0 ? blocking_error(http) : "it knows no such take-over");
     }
     blocking_free(http);

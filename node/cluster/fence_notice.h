@@ -49,7 +49,7 @@ struct fence_recovery {
 enum error fence_notice_make(struct catalog_txn *txn, const struct node_identity *founder,
                              const struct surviving_state *log,
                              const struct fence_recovery *recovery, struct buffer *out,
-                             struct reason *why) MUST_USE;
+                             struct reason *why);
 /* Returns the facts, which the caller owns, or NULL if it is no notice. It checks no signature. */
 json_t *fence_notice_facts(struct bytes notice);
 bool fence_notice_is_of_recovery(struct bytes notice);
@@ -57,15 +57,15 @@ bool fence_notice_is_of_recovery(struct bytes notice);
  * which is NULL after an error. Returns ERROR_INVALID if it is no notice, and ERROR_DENIED if it is
  * about another cluster, or if neither the member's CAs nor their successors signed it. */
 enum error fence_notice_verify(const char *directory, const char *from, struct bytes notice,
-                               json_t **facts, struct reason *why) MUST_USE;
+                               json_t **facts, struct reason *why);
 /* Reads the stored notice into out, which it initializes. Returns ERROR_NOT_FOUND if there is none
  * about the cluster `from`, and ERROR_CORRUPT if the file is damaged. */
 enum error fence_notice_read(const char *directory, const char *from, struct buffer *out,
-                             struct reason *why) MUST_USE;
+                             struct reason *why);
 /* Like fence_notice_verify(), for the stored notice, or else for the first that one of the peers
  * has. peers are data addresses. Returns ERROR_NOT_FOUND if there is none. */
 enum error fence_notice_find(const char *directory, const char *from, const char (*peers)[80],
-                             size_t n_peers, json_t **facts, struct reason *why) MUST_USE;
+                             size_t n_peers, json_t **facts, struct reason *why);
 /* Delivers the notice to these members of the old cluster, and takes at most two seconds. Those
  * that have an answer afterwards have left that cluster. */
 void fence_notice_send(struct bytes notice, struct member_call *calls, size_t n);

@@ -78,13 +78,13 @@ void cluster_files_init(struct cluster_files *files);
 /* Reads only node.json. It does not take the lock, so the node may be running. Returns
  * ERROR_NOT_FOUND if the file is missing, and ERROR_CORRUPT if it is damaged. */
 enum error cluster_files_identity(const char *directory, struct node_identity *out,
-                                  struct reason *why) MUST_USE;
+                                  struct reason *why);
 /* The same for the member that was given up there. Returns false if that is not known. */
 bool cluster_files_given_up(const char *directory, struct node_identity *out);
 /* Checks the key and the certificates in tls/, without the lock. Errors are those of
  * cluster_files_open(). */
 enum error cluster_files_check_tls(const char *directory, const struct node_identity *identity,
-                                   struct reason *why) MUST_USE;
+                                   struct reason *why);
 /* Takes the lock and reads all files. node/cluster/data_state.h says whether the member is
  * usable. Call cluster_files_release() afterwards, even after one of
  * these errors:
@@ -93,26 +93,24 @@ enum error cluster_files_check_tls(const char *directory, const struct node_iden
  * - ERROR_FOREIGN: it is incomplete, or has the certificates of another node or cluster.
  * - ERROR_DENIED: as from file_modes_check_user().
  * - ERROR_CORRUPT: node.json or tls/ is damaged. */
-enum error cluster_files_open(const char *directory, struct cluster_files *out,
-                              struct reason *why) MUST_USE;
+enum error cluster_files_open(const char *directory, struct cluster_files *out, struct reason *why);
 /* Checks that a new member may be created in files->directory, and changes nothing. Errors are
  * those of data_state_check_vacant(). */
-enum error cluster_files_check_place(const struct cluster_files *files,
-                                     struct reason *why) MUST_USE;
+enum error cluster_files_check_place(const struct cluster_files *files, struct reason *why);
 /* Create the directory if necessary, and take its lock. */
-enum error cluster_files_lock(struct cluster_files *files, struct reason *why) MUST_USE;
+enum error cluster_files_lock(struct cluster_files *files, struct reason *why);
 /* Does both of the above, and gives up any member in the directory if files->gives_up. The caller
  * may have taken the lock before. */
-enum error cluster_files_claim(struct cluster_files *files, struct reason *why) MUST_USE;
+enum error cluster_files_claim(struct cluster_files *files, struct reason *why);
 /* Writes a new member into an empty or missing directory. files must contain the directory, the
  * identity and the PEM texts. Afterwards it also holds the lock, which the caller may have taken
  * before. bootstrap is the content of bootstrap.msgpack, or empty. */
 enum error cluster_files_create(struct cluster_files *files, struct bytes bootstrap,
-                                struct reason *why) MUST_USE;
+                                struct reason *why);
 void cluster_files_release(struct cluster_files *files);
 /* Writes the identity again after the member's addresses have changed. files must be open, which
  * means that the node is not running. The node announces the new addresses at its next start. */
-enum error cluster_files_move(const struct cluster_files *files, struct reason *why) MUST_USE;
+enum error cluster_files_move(const struct cluster_files *files, struct reason *why);
 
 /* cluster_files_bootstrap() reads the commands of bootstrap.msgpack in order. They are borrowed
  * from text, which the function initializes. Call buffer_release() on text even after an error.
@@ -120,7 +118,7 @@ enum error cluster_files_move(const struct cluster_files *files, struct reason *
 #define BOOTSTRAP_COMMANDS_MAX 8
 enum error cluster_files_bootstrap(const struct cluster_files *files, struct buffer *text,
                                    struct bytes commands[BOOTSTRAP_COMMANDS_MAX], size_t *n,
-                                   struct reason *why) MUST_USE;
+                                   struct reason *why);
 /* Returns true if bootstrap.msgpack exists. This needs no lock, so the node may be running. */
 bool cluster_files_has_bootstrap(const char *directory);
 /* Returns true for the first member of a cluster until its first start. */
@@ -128,9 +126,8 @@ bool cluster_files_never_ran(const char *directory);
 /* Adds a command for the next start, after any existing commands. Returns ERROR_TOO_LARGE if
  * there are too many. */
 enum error cluster_files_add_bootstrap(const struct cluster_files *files, struct bytes command,
-                                       struct reason *why) MUST_USE;
+                                       struct reason *why);
 /* Remove bootstrap.msgpack, after all its commands were applied. */
-enum error cluster_files_bootstrap_done(const struct cluster_files *files,
-                                        struct reason *why) MUST_USE;
+enum error cluster_files_bootstrap_done(const struct cluster_files *files, struct reason *why);
 
 #endif

@@ -20,6 +20,6 @@ struct catalog_txn;
  * it sets "layout", "importable" and "missing_files" in the report. It blocks, and can be repeated
  * after a crash. Returns the errors of base/durable.h. */
 enum error fork_images_save(const char *directory, struct catalog_txn *txn, json_t *report,
-                            struct reason *why) MUST_USE;
+                            struct reason *why);
 
 #endif

@@ -269,7 +269,7 @@ static enum error read_state(struct fork_report *fork, const struct node_identit
                                           .given_up = given_up_cb},
         &log, why);
     if (error == OK && log.given_up_index > 0 && log.damage.text[0] == '\0') {
-        (void)fail(&log.damage, ERROR_CORRUPT,
+        reason_set(&log.damage,
                    "the entries %" PRIu64 " to %" PRIu64
                    " were not read, because the recovery gave them up",
                    log.last_index + 1, log.given_up_index);

@@ -42,7 +42,7 @@ struct fork_report {
 /* Blocks. Returns ERROR_BUSY if a process uses the directory, and ERROR_NOT_FOUND if neither the
  * member nor a peer has a notice that the member's cluster was taken over. Call
  * fork_report_release() afterwards, also after an error. */
-enum error fork_report_make(struct fork_report *fork, struct reason *why) MUST_USE;
+enum error fork_report_make(struct fork_report *fork, struct reason *why);
 void fork_report_release(struct fork_report *fork);
 
 /* Makes the report of a fenced member, whose directory the caller has locked, and logs the outcome.

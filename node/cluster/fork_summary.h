@@ -32,7 +32,6 @@ json_t *fork_summary_read(struct bytes summary, struct old_node *out);
 void fork_summary_seal(struct catalog_txn *txn, uint64_t stamp_ms, struct bytes summary,
                        struct buffer *out);
 /* Opens it in the new cluster. Returns ERROR_INVALID if none of that cluster's secrets fits. */
-enum error fork_summary_open(struct catalog_txn *txn, struct bytes sealed,
-                             struct buffer *out) MUST_USE;
+enum error fork_summary_open(struct catalog_txn *txn, struct bytes sealed, struct buffer *out);
 
 #endif

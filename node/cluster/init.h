@@ -22,24 +22,24 @@ struct cluster_init {
 
 /* files is open and locked afterwards (call cluster_files_release() in any case). ERROR_EXISTS: the
  * directory already has a member; ERROR_FOREIGN. */
-enum error cluster_init(struct cluster_init *init, struct reason *why) MUST_USE;
+enum error cluster_init(struct cluster_init *init, struct reason *why);
 /* Create a new CA for the identity's cluster, and the node's key and certificate, in files. The
  * caller initializes ca_key, and wipes it. */
 enum error cluster_make_certificates(struct cluster_files *files, struct buffer *ca_key,
-                                     struct reason *why) MUST_USE;
+                                     struct reason *why);
 /* Create only the node's key and certificate, for the CA that is in files. */
 enum error cluster_sign_member(struct cluster_files *files, struct bytes ca_key,
-                               struct reason *why) MUST_USE;
+                               struct reason *why);
 /* Create a join token for the cluster of files, also as text; the caller adds it to the log, and
  * wipes it. */
 enum error cluster_make_token(const struct cluster_files *files, struct join_token *out,
-                              char text[JOIN_TOKEN_MAX], struct reason *why) MUST_USE;
+                              char text[JOIN_TOKEN_MAX], struct reason *why);
 /* Create another join token with a member whose files are open. It works once the node has started
  * and applied bootstrap.msgpack. ttl_ms as above. */
 enum error cluster_add_token(const struct cluster_files *files, uint64_t ttl_ms,
-                             char token[JOIN_TOKEN_MAX], struct reason *why) MUST_USE;
+                             char token[JOIN_TOKEN_MAX], struct reason *why);
 /* Likewise, gives the only member of a cluster the site, zone and weight of files->labels. */
-enum error cluster_add_labels(const struct cluster_files *files, struct reason *why) MUST_USE;
+enum error cluster_add_labels(const struct cluster_files *files, struct reason *why);
 
 /* --- for a restore (node/cluster/restore.h) --------------------------------------------------- */
 
@@ -48,7 +48,7 @@ enum error cluster_add_labels(const struct cluster_files *files, struct reason *
 /* Create random ids for a new cluster and its first member, and make its CA and the member's
  * certificate. files has name and addresses. ca_key is initialized here; the caller wipes it. */
 enum error cluster_make_identity(struct cluster_files *files, struct buffer *ca_key,
-                                 struct reason *why) MUST_USE;
+                                 struct reason *why);
 /* Append the command that creates this cluster, with its first member and the user 'admin', who has
  * all rights. password NULL: without that user. */
 void cluster_pack_create(const struct cluster_files *files, struct bytes ca_key,

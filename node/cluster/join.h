@@ -53,7 +53,7 @@ struct join_options {
  * - ERROR_UNAVAILABLE: no peer responded, or none knew the shared secret.
  * - ERROR_DENIED: the token is wrong, used up or expired. */
 enum error join_cluster(struct cluster_files *files, const struct join_options *options,
-                        struct reason *why) MUST_USE;
+                        struct reason *why);
 
 /* Makes the request accept only a member's certificate from the CA that expected pins. Call this
  * after blocking_begin(). expected is borrowed until the request has run. */

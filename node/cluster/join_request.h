@@ -21,8 +21,8 @@ struct cluster_files;
 /* Read the pending request (*is_old), or make a new one, which is on disk afterwards. Sets
  * files->key and csr (PEM, initialized by the caller). */
 enum error join_request_take(struct cluster_files *files, const char *token, struct buffer *csr,
-                             bool *is_old, struct reason *why) MUST_USE;
+                             bool *is_old, struct reason *why);
 /* Delete the request: the node is complete, or was refused. */
-enum error join_request_forget(const struct cluster_files *files, struct reason *why) MUST_USE;
+enum error join_request_forget(const struct cluster_files *files, struct reason *why);
 
 #endif

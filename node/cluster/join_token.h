@@ -22,7 +22,7 @@ struct join_token {
 };
 
 void join_token_format(const struct join_token *token, char text[JOIN_TOKEN_MAX]);
-enum error join_token_parse(const char *text, struct join_token *out, struct reason *why) MUST_USE;
+enum error join_token_parse(const char *text, struct join_token *out, struct reason *why);
 /* The replicated state has this hash instead of the secret. */
 void join_token_hash(const char *secret, uint8_t hash[32]);
 

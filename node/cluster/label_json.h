@@ -13,7 +13,6 @@ struct label_change;
 /* The caller owns the result. */
 json_t *label_change_json(const struct label_change *change);
 /* Returns ERROR_INVALID for anything but an object with some of these fields and valid values. */
-enum error label_change_read(const json_t *object, struct label_change *out,
-                             struct reason *why) MUST_USE;
+enum error label_change_read(const json_t *object, struct label_change *out, struct reason *why);
 
 #endif

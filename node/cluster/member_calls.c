@@ -73,14 +73,14 @@ static void end(struct transfer *transfer, struct member_call *call)
     call->status = http->status;
     call->is_foreign = http->code == CURLE_PEER_FAILED_VERIFICATION;
     if (http->code != CURLE_OK) {
-        (void)fail(&call->why, ERROR_UNAVAILABLE, "%s", blocking_error(http));
+        reason_set(&call->why, "%s", blocking_error(http));
     } else if (json_parse(buffer_view(&transfer->text), ANSWER_MAX, &body, NULL) == OK &&
                http->status == 200) {
         call->answer = json_incref(body);
     } else {
         const json_t *first = json_array_get(json_object_get(body, "errors"), 0);
 
-        (void)fail(&call->why, ERROR_PEER, "it answered %ld " BYTES_FMT, http->status,
+        reason_set(&call->why, "it answered %ld " BYTES_FMT, http->status,
                    BYTES_ARG(json_member_bytes(first, "message")));
     }
     json_decref(body);

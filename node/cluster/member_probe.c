@@ -33,8 +33,8 @@ static void find_copy(struct data_state *data_state, const char *address)
 {
     struct reason finding;
 
-    (void)fail(&finding, ERROR_FOREIGN,
-               "this data directory is a copy: its cluster runs at %s without it", address);
+    reason_set(&finding, "this data directory is a copy: its cluster runs at %s without it",
+               address);
     data_state_exclude(data_state, EXCLUSION_CLONED, finding.text);
 }
 
@@ -110,19 +110,18 @@ static bool ask_peer(struct data_state *data_state, const struct member_call *ow
     ask(data_state, 0, peer, &call);
     is_member = survey_find_led(&call, 1) != NULL;
     if (call.status == 403) {
-        (void)fail(&finding, ERROR_FOREIGN,
-                   "the node at %s reports that this node was removed from the cluster", peer);
+        reason_set(&finding, "the node at %s reports that this node was removed from the cluster",
+                   peer);
         data_state_exclude(data_state, EXCLUSION_DELETED, finding.text);
     } else if (call.is_foreign) {
-        (void)fail(&finding, ERROR_FOREIGN,
+        reason_set(&finding,
                    "this node is shut out: it does not trust the certificate of the node at %s",
                    peer);
         data_state_exclude(data_state, EXCLUSION_SHUT_OUT, finding.text);
     } else if (is_member) {
         look_for_original(data_state, own, &call);
     } else {
-        (void)fail(why, ERROR_UNAVAILABLE,
-                   "the node at %s cannot confirm that %s is still a member: %s", peer,
+        reason_set(why, "the node at %s cannot confirm that %s is still a member: %s", peer,
                    data_state->identity.name,
                    call.answer != NULL ? "it has no leader" : call.why.text);
     }

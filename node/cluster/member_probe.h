@@ -19,6 +19,6 @@ void member_probe_if_moved(struct data_state *data_state);
  * that it runs in this directory and follows a leader. Returns ERROR_UNAVAILABLE if nobody can
  * tell whether it is still a member. */
 enum error member_probe(struct data_state *data_state, const char (*peers)[80], size_t n_peers,
-                        bool *is_working, struct reason *why) MUST_USE;
+                        bool *is_working, struct reason *why);
 
 #endif

@@ -17,13 +17,13 @@ struct placeholder;
 /* config is borrowed until the close. text is as for placeholder_tell(). Fails if a port is taken.
  */
 enum error placeholder_open(const struct config *config, const char *text, struct placeholder **out,
-                            struct reason *why) MUST_USE;
+                            struct reason *why);
 /* The same for a fenced member (node/cluster/fence_notice.h). At
  * data_listen it uses its own certificate, so that senders of the notice can believe that it is
  * fenced. It takes over the reference to tls. */
 enum error placeholder_open_fenced(const struct config *config, const char *cluster,
                                    struct tls_context *tls, const char *text,
-                                   struct placeholder **out, struct reason *why) MUST_USE;
+                                   struct placeholder **out, struct reason *why);
 /* Set the sentence about what the node waits for; it is copied. */
 void placeholder_tell(struct placeholder *placeholder, const char *text);
 /* Sets what a fenced member answers to the notice from now on. Any thread may call it. */

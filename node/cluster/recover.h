@@ -58,17 +58,15 @@ struct cluster_recovery {
  * recovery, since it is the only member. ERROR_DENIED: the cluster had removed it.
  * ERROR_UNSUPPORTED: a newer version ran here. ERROR_CORRUPT: nothing can be read. ERROR_FULL.
  * After an error the directory is unchanged, or the next call continues from there. */
-enum error cluster_recover(struct cluster_recovery *recovery, struct reason *why) MUST_USE;
+enum error cluster_recover(struct cluster_recovery *recovery, struct reason *why);
 
 /* Reads the report of the directory's last recovery. The caller owns *out. ERROR_NOT_FOUND: there
  * was no recovery. */
-enum error cluster_recovery_report_read(const char *directory, json_t **out,
-                                        struct reason *why) MUST_USE;
+enum error cluster_recovery_report_read(const char *directory, json_t **out, struct reason *why);
 
 /* For the other members in a take-over, once the founder has recovered: the member keeps its id,
  * name and blobs, and begins in the plan's cluster with an empty log. The caller has locked the
  * directory. After an error the directory is unchanged, or recovery_is_interrupted(). */
-enum error cluster_follow_recovery(const char *directory, const json_t *plan,
-                                   struct reason *why) MUST_USE;
+enum error cluster_follow_recovery(const char *directory, const json_t *plan, struct reason *why);
 
 #endif

@@ -79,11 +79,11 @@ static void judge(struct recover_survey *survey, const struct member_call *other
     if (successor != NULL) {
         survey->has_successor = true;
         survey->may_fence = false;
-        (void)fail(objection, ERROR_CONFLICT,
+        reason_set(objection,
                    "a new cluster at %.100s has already replaced the cluster of %s, and a recovery "
                    "makes a second cluster beside it",
                    json_member_string(successor, "address"), survey->self->name);
-        (void)fail(&survey->refusal, ERROR_CONFLICT,
+        reason_set(&survey->refusal,
                    "%.300s. Join the new cluster with `caisson cluster join --keep-content`, which "
                    "saves the last changes of this node. To recover anyway, use --force",
                    objection->text);
@@ -91,20 +91,18 @@ static void judge(struct recover_survey *survey, const struct member_call *other
     } else if (led != NULL && survey->data_state->kind == DATA_CONTRADICTED) {
         survey->has_leader = true;
         survey->may_fence = false;
-        (void)fail(objection, ERROR_CONFLICT,
-                   "%s and other nodes that lack the changes of %s still serve clients", led->name,
-                   survey->self->name);
-        (void)fail(&survey->refusal, ERROR_CONFLICT, "%.300s. Stop them, and repeat this command",
-                   objection->text);
+        reason_set(objection, "%s and other nodes that lack the changes of %s still serve clients",
+                   led->name, survey->self->name);
+        reason_set(&survey->refusal, "%.300s. Stop them, and repeat this command", objection->text);
     } else if (led != NULL) {
         survey->has_leader = true;
         survey->may_fence = false;
-        (void)fail(objection, ERROR_CONFLICT,
+        reason_set(objection,
                    "%s has heard a leader within the last seconds, so the old cluster still works "
                    "and keeps its newer changes, and a recovery makes a second cluster beside it",
                    led->name);
-        (void)fail(
-            &survey->refusal, ERROR_CONFLICT,
+        reason_set(
+            &survey->refusal,
             "%.300s. If it has just failed, try again. Otherwise start this node, or bring it "
             "back with `caisson cluster join --keep-content`. To recover anyway, use --force",
             objection->text);
@@ -112,11 +110,11 @@ static void judge(struct recover_survey *survey, const struct member_call *other
         survey_describe_newer(newer, survey->self->name, &survey->state, survey->before, objection);
         (void)survey_refuse_newer(objection, &survey->refusal);
     } else if (left_behind != NULL) {
-        (void)fail(objection, ERROR_CONFLICT,
+        reason_set(objection,
                    "%.250s. The cluster went on without this state, so another node has newer "
                    "changes",
                    left_behind);
-        (void)fail(&survey->refusal, ERROR_CONFLICT,
+        reason_set(&survey->refusal,
                    "%.350s. Recover that node, or join its cluster with `caisson cluster join "
                    "--keep-content`. If it is lost, use --force",
                    objection->text);

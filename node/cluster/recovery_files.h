@@ -23,10 +23,10 @@
 
 /* Was a recovery interrupted after the commit? */
 bool recovery_is_interrupted(const char *directory);
-enum error recovery_files_begin(const char *directory, struct reason *why) MUST_USE;
-enum error recovery_files_commit(const char *directory, struct reason *why) MUST_USE;
-enum error recovery_files_finish(const char *directory, struct reason *why) MUST_USE;
+enum error recovery_files_begin(const char *directory, struct reason *why);
+enum error recovery_files_commit(const char *directory, struct reason *why);
+enum error recovery_files_finish(const char *directory, struct reason *why);
 /* Remove recovery/. */
-enum error recovery_files_drop(const char *directory, struct reason *why) MUST_USE;
+enum error recovery_files_drop(const char *directory, struct reason *why);
 
 #endif

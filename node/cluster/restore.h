@@ -46,16 +46,16 @@ struct restore_state {
 };
 
 /* Is the directory vacant, or from an earlier try? Changes nothing; errors as below. */
-enum error cluster_restore_check_directory(const char *directory, struct reason *why) MUST_USE;
+enum error cluster_restore_check_directory(const char *directory, struct reason *why);
 /* The rest of *restore must be zeros, and files initialized. ERROR_EXISTS: the directory has a
  * node; ERROR_FOREIGN: it has other files; ERROR_BUSY; ERROR_CORRUPT: the state is damaged;
  * ERROR_UNSUPPORTED: a newer program wrote it. */
 enum error cluster_restore_begin(struct cluster_restore *restore, const struct restore_state *state,
-                                 struct reason *why) MUST_USE;
+                                 struct reason *why);
 /* *n_missing: content in the state that blobs lacks, except content that was only cached or has an
  * object in the bucket. files is open and locked afterwards. */
 enum error cluster_restore_finish(struct cluster_restore *restore, uint64_t *n_missing,
-                                  struct reason *why) MUST_USE;
+                                  struct reason *why);
 /* Call in any case, at any point. */
 void cluster_restore_release(struct cluster_restore *restore);
 

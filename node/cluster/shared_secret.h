@@ -15,13 +15,13 @@
 struct file_copy;
 
 /* Is the text fit to be one? ERROR_INVALID; why does not quote it. Spaces around it never count. */
-enum error shared_secret_check(struct bytes secret, struct reason *why) MUST_USE;
+enum error shared_secret_check(struct bytes secret, struct reason *why);
 /* Read and check it; the caller wipes out. Blocking. ERROR_NOT_FOUND, ERROR_INVALID. */
 enum error shared_secret_read(const char *path, char out[SHARED_SECRET_MAX + 1],
-                              struct reason *why) MUST_USE;
+                              struct reason *why);
 /* The same, for a copy that an event loop has got as a FILE_SECRET. */
 enum error shared_secret_parse(const struct file_copy *file, const char *path,
-                               char out[SHARED_SECRET_MAX + 1], struct reason *why) MUST_USE;
+                               char out[SHARED_SECRET_MAX + 1], struct reason *why);
 
 /* What takes the place of a token's secret in this cluster. */
 void shared_secret_invitation(const char *secret, const char *cluster, char out[JOIN_SECRET_MAX]);

@@ -143,7 +143,7 @@ void survey_describe_newer(const struct member_call *newer, const char *own_name
         directory = "DIR";
     }
     if (before == 0 && !survey_is_newer(&state, own, 0)) {
-        (void)fail(out, ERROR_CONFLICT,
+        reason_set(out,
                    "%s has a later change by a client than %s. To keep it, stop that node, and run "
                    "`caisson cluster recover --data-dir %s` there",
                    newer->name, own_name, SHELL_WORD(directory));
@@ -152,7 +152,7 @@ void survey_describe_newer(const struct member_call *newer, const char *own_name
     if (before > 0) {
         snprintf(option, sizeof option, " --before %" PRIu64, before);
     }
-    (void)fail(out, ERROR_CONFLICT,
+    reason_set(out,
                "%s has newer changes than %s: its log ends with entry %" PRIu64 " of term %" PRIu64
                ", instead of entry %" PRIu64 " of term %" PRIu64 ". To keep them, stop that node, "
                "and run `caisson cluster recover --data-dir %s%s` there",

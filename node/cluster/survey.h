@@ -74,6 +74,6 @@ bool survey_tells_readiness(const struct member_call *member);
 /* Returns ERROR_CONFLICT if the member could not restart with the state of the founder, which may
  * be the member itself. Both must have answered. */
 enum error survey_check_ready(const struct member_call *member, const struct member_call *founder,
-                              struct reason *why) MUST_USE;
+                              struct reason *why);
 
 #endif

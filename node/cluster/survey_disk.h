@@ -18,8 +18,8 @@ struct survey_space {
 /* For a running member. It estimates the new files from the present ones. It does not compare the
  * two numbers, because the member may receive a larger state than its own. */
 enum error survey_disk_estimate(const char *directory, struct survey_space *out,
-                                struct reason *why) MUST_USE;
+                                struct reason *why);
 /* For a member whose new files are complete in recovery/. */
-enum error survey_disk_check_made(const char *directory, struct reason *why) MUST_USE;
+enum error survey_disk_check_made(const char *directory, struct reason *why);
 
 #endif

@@ -37,6 +37,6 @@ struct take_over {
 /* Blocks for some seconds. OK means that the founder has been told to begin, or cannot be asked
  * because it is restarting or down. Returns ERROR_CONFLICT if the take-over is refused, and
  * ERROR_UNAVAILABLE if it was interrupted, in which case another call continues it. */
-enum error take_over_lead(struct take_over *take_over, struct reason *why) MUST_USE;
+enum error take_over_lead(struct take_over *take_over, struct reason *why);
 
 #endif

@@ -20,7 +20,7 @@
 
 /* Makes a plan with a new id and CA, which the caller owns. */
 enum error take_over_plan_make(const char *from, const char *founder, const char *actor,
-                               json_t **out, struct reason *why) MUST_USE;
+                               json_t **out, struct reason *why);
 /* Returns true if it has all fields, and is for a member of the cluster `from`. plan may be NULL.
  */
 bool take_over_plan_is_valid(const json_t *plan, const char *from);
@@ -29,13 +29,13 @@ bool take_over_plan_is_decided(const json_t *plan);
 /* Reads the pledge of a member of the cluster `from`. The caller owns *out, which is NULL if there
  * is none. Returns ERROR_CORRUPT if the file is damaged, which must not count as no pledge. */
 enum error take_over_plan_read(const char *directory, const char *from, json_t **out,
-                               struct reason *why) MUST_USE;
+                               struct reason *why);
 /* Stores the offered plan unless the member has one already. The caller owns *held, which is the
  * plan that is on the disk afterwards. Returns ERROR_INVALID for an invalid offer. */
 enum error take_over_plan_pledge(const char *directory, const char *from, const json_t *offered,
-                                 json_t **held, struct reason *why) MUST_USE;
+                                 json_t **held, struct reason *why);
 /* Marks the member's plan as decided. Returns ERROR_NOT_FOUND unless it leads to that cluster. */
 enum error take_over_plan_decide(const char *directory, const char *from, const char *cluster,
-                                 struct reason *why) MUST_USE;
+                                 struct reason *why);
 
 #endif

@@ -25,8 +25,7 @@ void tls_identity_init(struct tls_identity *tls_identity);
 void tls_identity_release(struct tls_identity *tls_identity);
 /* A context for connections between members (base/tls/tls.h). */
 enum error tls_identity_context(const struct tls_identity *tls_identity, const char *cluster,
-                                enum tls_role role, struct tls_context **out,
-                                struct reason *why) MUST_USE;
+                                enum tls_role role, struct tls_context **out, struct reason *why);
 
 /* The cluster's CAs in the catalog (store/catalog/access/authorities.h). PEM texts. */
 struct cluster_cas {
@@ -38,7 +37,7 @@ struct cluster_cas {
 
 /* Initializes out: call cluster_cas_release() in any case. ERROR_NOT_FOUND: the cluster has no CA
  * yet. */
-enum error cluster_cas_read(struct catalog_txn *txn, struct cluster_cas *out) MUST_USE;
+enum error cluster_cas_read(struct catalog_txn *txn, struct cluster_cas *out);
 void cluster_cas_release(struct cluster_cas *cas);
 
 /* Must the TLS identity in files be renewed? Yes if half of its lifetime is over, if it was
@@ -49,12 +48,11 @@ bool tls_identity_is_due(const struct cluster_files *files, const struct cluster
                          uint64_t now_ms);
 /* Make a new key, and a certificate for it that is valid from now_ms. */
 enum error tls_identity_make(const struct cluster_files *files, const struct cluster_cas *cas,
-                             uint64_t now_ms, struct tls_identity *out,
-                             struct reason *why) MUST_USE;
+                             uint64_t now_ms, struct tls_identity *out, struct reason *why);
 /* Replace the files of the TLS identity on disk. After a crash at any moment, the directory has
  * either the old or the new TLS identity. Blocking; files is only read. */
 enum error tls_identity_write(const struct cluster_files *files,
-                              const struct tls_identity *tls_identity, struct reason *why) MUST_USE;
+                              const struct tls_identity *tls_identity, struct reason *why);
 /* For node/cluster/files.c, after it has read tls/: use node.key.next if a crash has left the
  * certificate with that key. */
 void tls_identity_find_key(struct cluster_files *files);

@@ -17,10 +17,8 @@ struct zone_file {
 
 /* A missing file is no error. Returns ERROR_INVALID if the file names no valid zone, or an error of
  * durable_read(). After an error, *out is empty. */
-enum error zone_file_read(const char *directory, struct zone_file *out,
-                          struct reason *why) MUST_USE;
+enum error zone_file_read(const char *directory, struct zone_file *out, struct reason *why);
 /* Writes the file, or removes it if the zone is empty. Errors are those of durable_write(). */
-enum error zone_file_write(const char *directory, const struct zone_file *file,
-                           struct reason *why) MUST_USE;
+enum error zone_file_write(const char *directory, const struct zone_file *file, struct reason *why);
 
 #endif

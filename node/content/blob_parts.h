@@ -17,7 +17,7 @@ struct exchange;
 /* Parse a Range header with a comma. out: the parts; NULL: answer range, a single part or the
  * whole. ERROR_RANGE: 416. */
 enum error blob_parts_read(struct bytes header, uint64_t size, struct blob_range *range,
-                           struct blob_parts **out) MUST_USE;
+                           struct blob_parts **out);
 /* The length of the answer's body, the same on every node. */
 uint64_t blob_parts_length(const struct blob_parts *parts);
 /* Start the answer, once the headers are set. type: the content type of a forwarded holder's

@@ -19,10 +19,8 @@ void chart_archive_close(struct chart_archive *archive);
 
 /* Moves to the next file, or returns ERROR_NOT_FOUND at the end. The path is valid until the next
  * call, and begins below the chart's own folder, as in "Chart.yaml". The size is in bytes. */
-enum error chart_archive_next(struct chart_archive *archive, const char **path,
-                              uint64_t *size) MUST_USE;
+enum error chart_archive_next(struct chart_archive *archive, const char **path, uint64_t *size);
 /* Appends the first max bytes of the current file to out, which must have room for them. */
-enum error chart_archive_read(struct chart_archive *archive, size_t max,
-                              struct buffer *out) MUST_USE;
+enum error chart_archive_read(struct chart_archive *archive, size_t max, struct buffer *out);
 
 #endif

@@ -127,8 +127,8 @@ static void note_silent(struct confirmation *confirmation, uint64_t holder)
         !members_contain(silent->ids, silent->n, holder)) {
         silent->ids[silent->n++] = holder;
     }
-    fail(&confirmation->why, ERROR_UNAVAILABLE, "%s does not respond",
-         peers_name(confirmation->options.worker->peers, holder).text);
+    reason_set(&confirmation->why, "%s does not respond",
+               peers_name(confirmation->options.worker->peers, holder).text);
 }
 
 static void holder_answered(struct confirmation *confirmation, bool has_answered, bool is_good)
@@ -140,8 +140,8 @@ static void holder_answered(struct confirmation *confirmation, bool has_answered
     } else if (is_good) {
         evidence->holders[evidence->n_holders++] = confirmation->holder;
     } else {
-        fail(&confirmation->why, ERROR_UNAVAILABLE, "%s could not read its copy",
-             peers_name(confirmation->options.worker->peers, confirmation->holder).text);
+        reason_set(&confirmation->why, "%s could not read its copy",
+                   peers_name(confirmation->options.worker->peers, confirmation->holder).text);
     }
     confirmation->holder = 0;
     advance(confirmation);
@@ -240,8 +240,8 @@ static void difference_cb(struct copy_check *check, enum error error)
     if (error == OK && !confirmation->is_canceled) {
         worker->content->cold->note_wrong(worker, &check->digest, confirmation->sample.object);
     }
-    fail(&confirmation->why, ERROR_CORRUPT, "its object in the bucket differs from the file of %s",
-         peers_name(worker->peers, peers_self(worker->peers)).text);
+    reason_set(&confirmation->why, "its object in the bucket differs from the file of %s",
+               peers_name(worker->peers, peers_self(worker->peers)).text);
     advance(confirmation);
 }
 
@@ -333,8 +333,8 @@ static void own_sample_work_cb(struct pool_work *work)
     char target[TARGET_MAX];
 
     if (confirmation->own_error != OK) {
-        fail(&confirmation->why, ERROR_IO, "its file could not be compared with its object: %s",
-             error_text(confirmation->own_error));
+        reason_set(&confirmation->why, "its file could not be compared with its object: %s",
+                   error_text(confirmation->own_error));
         advance(confirmation);
     } else if (reader == sample->member) {
         ask_bucket(confirmation);

@@ -362,15 +362,17 @@ static void copies_report(struct copies *job)
                                                   : ERROR_UNAVAILABLE;
         why = job->why;
         if (error != ERROR_DIGEST && copies_count(job) >= job->needed) {
-            fail(&why, error,
-                 "copies could be stored in only one zone, but a push requires two zones; try "
-                 "again when nodes of another zone %s (%s)",
-                 job->is_full ? "have room" : "are up", last);
+            reason_set(
+                &why,
+                "copies could be stored in only one zone, but a push requires two zones; try "
+                "again when nodes of another zone %s (%s)",
+                job->is_full ? "have room" : "are up", last);
         } else if (error != ERROR_DIGEST) {
-            fail(&why, error,
-                 "only %zu of the %zu required copies could be stored; try again when more nodes "
-                 "%s (%s)",
-                 copies_count(job), job->needed, job->is_full ? "have room" : "are up", last);
+            reason_set(
+                &why,
+                "only %zu of the %zu required copies could be stored; try again when more nodes "
+                "%s (%s)",
+                copies_count(job), job->needed, job->is_full ? "have room" : "are up", last);
         }
     }
     FAILPOINT("copies.before_report");

@@ -41,6 +41,6 @@ void copy_send_start(struct copy_send *send, struct worker *worker, uint64_t mem
 void copy_send_cancel(struct copy_send *send);
 
 /* The error for a member's answer other than 201 to a copy: ERROR_FULL or ERROR_PEER. */
-enum error copy_send_refused(struct peer_request *request, struct reason *why) MUST_USE;
+enum error copy_send_refused(struct peer_request *request, struct reason *why);
 
 #endif

@@ -15,6 +15,6 @@ struct worker;
  * member, since this disk is full or hangs, or this node stops or is a witness. ERROR_FULL: no
  * member has space, or fewer than a push needs copies. */
 enum error upload_pick_member(struct worker *worker, struct bytes repository, uint64_t *member,
-                              struct reason *why) MUST_USE;
+                              struct reason *why);
 
 #endif

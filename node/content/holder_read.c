@@ -63,7 +63,7 @@ static void header_cb(struct peer_request *request)
 
     read->is_refused = !is_as_asked(read);
     if (read->is_refused) {
-        fail(&read->why, ERROR_PEER, "it responded with status %u", peer_status(request));
+        reason_set(&read->why, "it responded with status %u", peer_status(request));
         /* Canceling closes the connection, and the next request would need a new one. */
         if (peer_content_length(request) < 0 || peer_content_length(request) > REFUSAL_READ) {
             peer_cancel(request);
@@ -110,7 +110,7 @@ static void done_cb(struct peer_request *request, enum error error, const struct
     }
     read->why = read->is_refused ? read->why : *why;
     if (read->verdict != PACE_GO_ON) {
-        fail(&read->why, ERROR_TIMEOUT, PACE_TEXT, peer_name_of(request).text, read->pace.rate);
+        reason_set(&read->why, PACE_TEXT, peer_name_of(request).text, read->pace.rate);
     }
     if (read->is_canceled || peers_is_closing(read->peers) || read->verdict == PACE_GIVE_UP ||
         (error == ERROR_CANCELED && !read->is_refused && read->verdict == PACE_GO_ON) ||
@@ -136,9 +136,9 @@ static void ask_next(struct holder_read *read)
             "this blob is lost, because no node has a good copy: push it again to repair it"};
 
         if (read->record.n_holders > 0) {
-            fail(&why, ERROR_UNAVAILABLE,
-                 "no node that has a good copy of this blob can be reached now (%.300s)",
-                 read->why.text);
+            reason_set(&why,
+                       "no node that has a good copy of this blob can be reached now (%.300s)",
+                       read->why.text);
         }
         read->done(read, read->record.n_holders > 0 ? ERROR_UNAVAILABLE : ERROR_CORRUPT, &why);
         return;

@@ -20,6 +20,6 @@ void last_manifest_close(struct last_manifest *last);
  * must have computed digest from content. */
 enum error last_manifest_parse(struct last_manifest *last, const struct digest *digest,
                                struct bytes content, struct bytes content_type,
-                               struct manifest *out, struct reason *why) MUST_USE;
+                               struct manifest *out, struct reason *why);
 
 #endif

@@ -34,7 +34,7 @@ struct manifest {
 /* content_type: the request's header, may be empty. ERROR_MANIFEST_INVALID, ERROR_TOO_LARGE. After
  * an error, *out needs no release. */
 enum error manifest_parse(struct bytes content, struct bytes content_type, struct manifest *out,
-                          struct reason *why) MUST_USE;
+                          struct reason *why);
 void manifest_release(struct manifest *manifest);
 /* The command's fields about the manifest itself; other fields are 0. Borrowed from the
  * manifest. */

@@ -32,7 +32,7 @@ struct open_blob *open_blobs_find(struct open_blobs *blobs, const struct digest 
 /* Call before open_blob_make(). False: too many are open. Ends with open_blobs_share().
  * A blob belongs to no single reader, so the caller's share (base/shares.h) is judged as if each of
  * its account's n_requests other requests held one. */
-bool open_blobs_reserve(struct open_blobs *blobs, size_t n_requests) MUST_USE;
+[[nodiscard]] bool open_blobs_reserve(struct open_blobs *blobs, size_t n_requests);
 /* Share the blob made by open_blob_make() (NULL: none). If another reader shared one meanwhile,
  * returns that, held for the caller. */
 struct open_blob *open_blobs_share(struct open_blobs *blobs, struct open_blob *made);
@@ -50,10 +50,10 @@ uint64_t open_blob_size(const struct open_blob *blob);
 
 /* Open the copy on this disk, held once for the caller. ERROR_CORRUPT also if its size differs. */
 enum error open_blob_make(struct blob_store *store, const struct digest *digest, uint64_t size,
-                          struct open_blob **out, struct reason *why) MUST_USE;
+                          struct open_blob **out, struct reason *why);
 /* Read the chunks of the range and compare them with their sums, except for chunks that another
  * reader had checked a moment ago. ERROR_CORRUPT. */
 enum error open_blob_check(struct open_blob *blob, uint64_t offset, uint64_t length,
-                           struct reason *why) MUST_USE;
+                           struct reason *why);
 
 #endif

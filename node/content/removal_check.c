@@ -52,7 +52,7 @@ static void confirmed_cb(void *data, const struct copy_evidence *evidence, const
 
     if (evidence == NULL && check->n_at_risk++ == 0) {
         digest_format(&lane->digest, digest);
-        fail(&check->example, ERROR_BUSY, "%s: %.200s", digest, why->text);
+        reason_set(&check->example, "%s: %.200s", digest, why->text);
     }
     lane->check = NULL;
     check->n_running--;

@@ -103,12 +103,11 @@ enum repair_backlog_state repair_backlog_look(struct repair_backlog *backlog,
     /* In this order, because a missing file leaves the findings after it has entered the count. */
     repair_status(backlog->worker->content->repair, &repair);
     if (repair.files.is_unchecked) {
-        (void)fail(why, ERROR_BUSY, "this node is checking that its files are there");
+        reason_set(why, "this node is checking that its files are there");
         return REPAIR_BACKLOG_LOOKING;
     }
     if (repair.files.n_missing > 0) {
-        (void)fail(why, ERROR_BUSY,
-                   "this node lacks the files of %" PRIu64 " blob%s; see `caisson status`",
+        reason_set(why, "this node lacks the files of %" PRIu64 " blob%s; see `caisson status`",
                    repair.files.n_missing, repair.files.n_missing == 1 ? "" : "s");
         return REPAIR_BACKLOG_COMING;
     }
@@ -118,7 +117,7 @@ enum repair_backlog_state repair_backlog_look(struct repair_backlog *backlog,
         return n_away > 0 && count(backlog, NULL, 0) > 0 ? REPAIR_BACKLOG_OUT_OF_REACH
                                                          : REPAIR_BACKLOG_NONE;
     }
-    (void)fail(why, ERROR_BUSY, "this node still lacks %s%" PRIu64 " blob%s%s",
+    reason_set(why, "this node still lacks %s%" PRIu64 " blob%s%s",
                n == COUNT_MAX ? "at least " : "", n, n == 1 ? "" : "s",
                repair.is_full ? ", and its disk is full"
                : is_stuck     ? ", and fetches keep failing"

@@ -33,7 +33,7 @@ struct upload_id upload_id_random(uint64_t member);
 struct upload_id upload_id_fixed(struct bytes uuid, uint64_t member);
 
 /* Extracts the member that the id names. Returns ERROR_UPLOAD_UNKNOWN if it is not a valid id. */
-enum error upload_uuid_owner(struct bytes uuid, uint64_t *owner) MUST_USE;
+enum error upload_uuid_owner(struct bytes uuid, uint64_t *owner);
 /* Returns true if both are ids of the same upload. */
 bool upload_ids_match(struct bytes uuid, const char *other);
 /* Returns true if this cluster made the id as a movable one, for this repository and actor. */

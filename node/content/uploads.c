@@ -147,7 +147,7 @@ void uploads_add_note(struct uploads *uploads, struct reason *why)
     if (uploads->note[0] != '\0' && why != NULL) {
         const struct reason first = *why;
 
-        fail(why, ERROR_FULL, "%.220s; %s", first.text, uploads->note);
+        reason_set(why, "%.220s; %s", first.text, uploads->note);
     }
     uv_mutex_unlock(&uploads->lock);
 }
@@ -158,10 +158,10 @@ static enum error check_space(struct uploads *uploads, uint64_t kept, struct rea
     enum error error = blob_store_has_room(uploads->blobs, kept, 0, &found);
 
     if (error != OK) {
-        fail(why, error,
-             "%s is not accepting uploads: %.300s; free up space on that node "
-             "(`caisson gc run` shows how)",
-             uploads->name, found.text);
+        reason_set(why,
+                   "%s is not accepting uploads: %.300s; free up space on that node "
+                   "(`caisson gc run` shows how)",
+                   uploads->name, found.text);
         uploads_add_note(uploads, why);
     }
     return error;

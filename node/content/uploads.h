@@ -136,14 +136,14 @@ void uploads_set_note(struct uploads *uploads, const char *note);
 void uploads_add_note(struct uploads *uploads, struct reason *why);
 /* Returns ERROR_FULL if the free space is below the threshold. The reason contains this node's
  * name and the free bytes. */
-enum error uploads_check_space(struct uploads *uploads, struct reason *why) MUST_USE;
+enum error uploads_check_space(struct uploads *uploads, struct reason *why);
 /* Like uploads_check_space(), for a manifest. Half of the threshold is reserved for manifests,
  * because a manifest completes a push. */
-enum error uploads_check_last_space(struct uploads *uploads, struct reason *why) MUST_USE;
+enum error uploads_check_last_space(struct uploads *uploads, struct reason *why);
 /* Call this before writing `more` bytes to a session. Returns ERROR_FULL like
  * uploads_check_space(), and if the session's user would take too much of the free space. Returns
  * ERROR_DENIED only for a limit that an administrator has set. */
-enum error session_take_room(struct session *session, uint64_t more, struct reason *why) MUST_USE;
+enum error session_take_room(struct session *session, uint64_t more, struct reason *why);
 /* Returns true if a client's upload, or a copy of one, has just delivered a full piece of data. */
 bool uploads_are_streaming(struct uploads *uploads);
 /* Returns the size of an open session in bytes. */
@@ -151,7 +151,7 @@ uint64_t session_size(const struct session *session);
 /* Reserves memory for this many bytes of the session. Returns false and changes nothing if the
  * session would exceed UPLOAD_KEPT_MAX, or if all uploads together would exceed
  * UPLOADS_KEPT_MAX. */
-bool session_reserve(struct session *session, size_t bytes) MUST_USE;
+[[nodiscard]] bool session_reserve(struct session *session, size_t bytes);
 /* Frees the bytes in memory. Call this once they are on disk or are no longer needed. */
 void session_drop_kept(struct session *session);
 /* These set the reason, and return ERROR_UPLOAD_UNKNOWN and ERROR_BUSY. */
@@ -162,29 +162,29 @@ enum error upload_fail_busy(struct reason *why);
  * uploads. */
 enum error session_create(struct uploads *uploads, const struct upload_id *id,
                           struct bytes repository, struct bytes actor, struct session **out,
-                          struct reason *why) MUST_USE;
+                          struct reason *why);
 /* Like session_create(), for an upload that began on another member and may move here. The session
  * holds the upload's place while the members are asked. It is removed at its check-in, unless
  * session_confirm() was called. Returns ERROR_BUSY if this node already has a session for the
  * upload. */
 enum error session_create_tentative(struct uploads *uploads, struct bytes uuid,
                                     struct bytes repository, struct bytes actor,
-                                    struct session **out, struct reason *why) MUST_USE;
+                                    struct session **out, struct reason *why);
 void session_confirm(struct session *session);
 /* Like session_create(), for a whole copy from another node, which is not charged to a user. Set
  * ends_push if the content may be a manifest, for which half of the free space threshold is
  * reserved. */
 enum error session_create_copy(struct uploads *uploads, struct bytes node, bool ends_push,
-                               struct session **out, struct reason *why) MUST_USE;
+                               struct session **out, struct reason *why);
 /* Checks out the session for a copy of another node's upload, and creates it if necessary. It
  * has the same uuid as that upload. actor is the sending node, and user is the upload's owner.
  * May return ERROR_FULL or ERROR_BUSY. */
 enum error session_adopt(struct uploads *uploads, struct bytes uuid, struct bytes actor,
-                         struct bytes user, struct session **out, struct reason *why) MUST_USE;
+                         struct bytes user, struct session **out, struct reason *why);
 /* Checks out a session. Returns ERROR_UPLOAD_UNKNOWN if the uuid does not exist or belongs to
  * another repository or actor, and ERROR_BUSY if another request has the session. */
 enum error session_checkout(struct uploads *uploads, struct bytes uuid, struct bytes repository,
-                            struct bytes actor, struct session **out, struct reason *why) MUST_USE;
+                            struct bytes actor, struct session **out, struct reason *why);
 struct upload_progress {
     struct upload_id id; /* The session's own. */
     uint64_t size;       /* In bytes, after the last request that has ended. */
@@ -192,10 +192,9 @@ struct upload_progress {
 /* Gets the progress of a session without checking it out, so that a status request works while
  * another request writes. The session is looked up as in session_checkout(). */
 enum error session_peek(struct uploads *uploads, struct bytes uuid, struct bytes repository,
-                        struct bytes actor, struct upload_progress *out,
-                        struct reason *why) MUST_USE;
+                        struct bytes actor, struct upload_progress *out, struct reason *why);
 /* Returns ERROR_UPLOAD_UNKNOWN if the session was cancelled while it was checked out. */
-enum error session_check(struct session *session, struct reason *why) MUST_USE;
+enum error session_check(struct session *session, struct reason *why);
 /* Checks the session in. Returns true if it had failed or was cancelled, in which case it is
  * removed and the disk work runs on loop. The caller must then notify the session's targets.
  * relay_checkin() does both. */
@@ -240,6 +239,6 @@ void uploads_list(struct uploads *uploads, struct bytes user, uploads_visit visi
  * that request fails it when more data arrives. Returns ERROR_UPLOAD_UNKNOWN if the uuid does
  * not exist or belongs to another user. */
 enum error uploads_cancel(struct uploads *uploads, struct bytes uuid, struct bytes user,
-                          struct session **out, struct reason *why) MUST_USE;
+                          struct session **out, struct reason *why);
 
 #endif

@@ -21,7 +21,7 @@ bool admin_socket_path(const char *data_dir, char out[ADMIN_SOCKET_PATH_MAX]);
  * hold the lock of the data directory. It has initialized the pipe, and closes it also after an
  * error, which removes the file. */
 enum error admin_socket_listen(uv_pipe_t *pipe, const char *data_dir, uv_connection_cb cb,
-                               struct reason *why) MUST_USE;
+                               struct reason *why);
 
 /* True if this process may connect to the socket at this path, and a node listens there. */
 bool admin_socket_answers(const char *path);

@@ -38,17 +38,15 @@ bool client_tls_has_validity_problem(const struct config *config, struct tls_con
     clock_format((uint64_t)period.begins_s * 1000, begins);
     clock_format((uint64_t)period.ends_s * 1000, ends);
     if (tls_period_has_ended(&period, now_ms)) {
-        (void)fail(why, ERROR_DENIED,
-                   "the TLS certificate %s expired at %s, so clients reject it: replace it", path,
-                   ends);
+        reason_set(why, "the TLS certificate %s expired at %s, so clients reject it: replace it",
+                   path, ends);
     } else if (!tls_period_has_begun(&period, now_ms)) {
-        (void)fail(why, ERROR_DENIED,
+        reason_set(why,
                    "the TLS certificate %s is not valid until %s, so clients reject it (is a clock "
                    "wrong?)",
                    path, begins);
     } else if (tls_period_ends_soon(&period, now_ms)) {
-        (void)fail(why, ERROR_DENIED, "the TLS certificate %s expires at %s: replace it", path,
-                   ends);
+        reason_set(why, "the TLS certificate %s expires at %s: replace it", path, ends);
     } else {
         return false;
     }

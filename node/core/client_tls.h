@@ -14,7 +14,7 @@ struct tls_context;
 
 /* *out is NULL if the configuration has no certificate. */
 enum error client_tls_open(const struct config *config, struct tls_context **out,
-                           struct reason *why) MUST_USE;
+                           struct reason *why);
 
 /* Is it expired, not valid yet, or about to expire? why has the problem and the solution. context
  * NULL: there is no certificate. */
@@ -48,11 +48,10 @@ struct client_tls_pair {
  * expired certificate does not replace a valid one. */
 enum error client_tls_take(const struct config *config, const struct client_tls_pair *pair,
                            struct tls_context *present, struct client_tls_files *files,
-                           enum client_tls_when when, struct tls_context **out,
-                           struct reason *why) MUST_USE;
+                           enum client_tls_when when, struct tls_context **out, struct reason *why);
 /* client_tls_open() for a node that starts, and has to remember the files. */
 enum error client_tls_start(const struct config *config, struct client_tls_files *files,
-                            struct tls_context **out, struct reason *why) MUST_USE;
+                            struct tls_context **out, struct reason *why);
 /* Wipes the key, and leaves the pair zeroed. */
 void client_tls_pair_release(struct client_tls_pair *pair);
 

@@ -104,9 +104,8 @@ static enum error read_scalar(struct reading *reading, const struct config_key *
     int64_t integer;
 
     if (text == NULL || value->kind == YAML_KIND_NULL) {
-        (void)fail(why, ERROR_INVALID,
-                   text == NULL ? "must be a single value"
-                                : "must not be empty; remove this line to use the default");
+        reason_set(why, text == NULL ? "must be a single value"
+                                     : "must not be empty; remove this line to use the default");
         return fail_at(reading, value, key->name, why);
     }
     if (value->kind == YAML_KIND_INTEGER && (key->type == KEY_UINT || key->type == KEY_SIZE) &&
@@ -153,7 +152,7 @@ static enum error read_value(struct reading *reading, const struct yaml_item *it
 
     PRE(key != NULL);
     if (reading->seen[key - config_keys]) {
-        (void)fail(why, ERROR_INVALID, "is given twice");
+        reason_set(why, "is given twice");
         return fail_at(reading, item->key, name, why);
     }
     reading->seen[key - config_keys] = true;
@@ -175,10 +174,9 @@ static enum error unknown_key(const struct reading *reading, const struct yaml_n
     meant = nearest_name(name, known, NULL);
     buffer_init(&list, meant != NULL ? 240 : 400); /* Leave room for the end of the message. */
     list_keys(section, &list);
-    (void)fail(why, ERROR_INVALID, "unknown key; the valid keys are: %s%s%s%s%s",
-               buffer_string(&list), buffer_status(&list) == OK ? "" : ", ...",
-               meant != NULL ? "; did you mean " : "", meant != NULL ? meant : "",
-               meant != NULL ? "?" : "");
+    reason_set(why, "unknown key; the valid keys are: %s%s%s%s%s", buffer_string(&list),
+               buffer_status(&list) == OK ? "" : ", ...", meant != NULL ? "; did you mean " : "",
+               meant != NULL ? meant : "", meant != NULL ? "?" : "");
     buffer_release(&list);
     return fail_at(reading, node, name, why);
 }
@@ -201,7 +199,7 @@ static enum error read_pair(struct reading *reading, const char *section,
     }
     if (section[0] == '\0' && is_section(name)) {
         if (item->value->kind != YAML_KIND_MAP) {
-            (void)fail(why, ERROR_INVALID, "must be a mapping of keys to values");
+            reason_set(why, "must be a mapping of keys to values");
             return fail_at(reading, item->value, name, why);
         }
         snprintf(name + strlen(name), sizeof name - strlen(name), ".");
@@ -234,7 +232,7 @@ static enum error read_text(struct reading *reading, struct bytes text, struct r
     if (error != OK) {
         reason_prefix(why, "%s:%zu", reading->path, tree.line);
     } else if (tree.root != NULL && tree.root->kind != YAML_KIND_MAP) {
-        (void)fail(why, ERROR_INVALID, "the file must be a mapping of keys to values");
+        reason_set(why, "the file must be a mapping of keys to values");
         error = fail_at(reading, tree.root, "document", why);
     } else if (tree.root != NULL) { /* If the file is empty, use all defaults. */
         error = read_map(reading, "", tree.root, why);

@@ -78,21 +78,20 @@ struct label_change;
 void config_init(struct config *config);
 /* Reads the file and overrides the current values. Returns ERROR_NOT_FOUND if the file is
  * missing, or ERROR_INVALID with the reason "file:line: key: the problem". */
-enum error config_load(struct config *config, const char *path, struct reason *why) MUST_USE;
+enum error config_load(struct config *config, const char *path, struct reason *why);
 /* Set one scalar by its name in the file ("tls.certificate"), for the command line. */
 enum error config_set(struct config *config, const char *key, const char *value,
-                      struct reason *why) MUST_USE;
+                      struct reason *why);
 /* The labels that the join keys give a new member. Returns ERROR_INVALID if they cannot be used,
  * which config_check() has ruled out. why may be NULL. */
-enum error config_labels(const struct config *config, struct label_change *out,
-                         struct reason *why) MUST_USE;
+enum error config_labels(const struct config *config, struct label_change *out, struct reason *why);
 /* Check that the values are consistent, and set the defaults that depend on others or on the
  * machine; call after all sources were read. */
-enum error config_check(struct config *config, struct reason *why) MUST_USE;
+enum error config_check(struct config *config, struct reason *why);
 /* Can the node join a cluster by itself? Without a token or a secret, join.peers only tells a
  * member where to look for the others. */
 bool config_can_join(const struct config *config);
 /* For a node that is not a member yet. ERROR_INVALID: it has peers, but cannot join them. */
-enum error config_check_vacant(const struct config *config, struct reason *why) MUST_USE;
+enum error config_check_vacant(const struct config *config, struct reason *why);
 
 #endif

@@ -12,9 +12,9 @@ struct buffer;
  * A missing key is added on a new line after the last one. ERROR_INVALID: the text is not YAML, not
  * UTF-8, or written as {...}, or an alias (*a) refers to the value; the text is then unchanged. */
 enum error config_edit_set(struct buffer *text, const char *key, const char *value,
-                           struct reason *why) MUST_USE;
+                           struct reason *why);
 /* The same for a key in a section, whose other keys stay. list is YAML in brackets. */
 enum error config_edit_set_list(struct buffer *text, const char *section, const char *key,
-                                const char *list, struct reason *why) MUST_USE;
+                                const char *list, struct reason *why);
 
 #endif

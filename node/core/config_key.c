@@ -71,7 +71,7 @@ static enum error set_path(const struct config_key *key, char *field, const char
         if (error == ERROR_NOT_FOUND && wants_directory && why != NULL) {
             const struct reason missing = *why;
 
-            (void)fail(why, error, "%.400s (is the disk mounted?)", missing.text);
+            reason_set(why, "%.400s (is the disk mounted?)", missing.text);
         }
         return error;
     }

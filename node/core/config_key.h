@@ -58,6 +58,6 @@ bool config_key_is_text(const struct config_key *key);
 bool config_key_is_list(const struct config_key *key);
 /* Set the field, or add to a list. ERROR_INVALID says what would be right, without the key. */
 enum error config_key_set(const struct config_key *key, struct config *config, const char *value,
-                          struct reason *why) MUST_USE;
+                          struct reason *why);
 
 #endif

@@ -13,6 +13,6 @@ bool config_has_acme(const struct config *config);
 /* Are clients served over TLS? */
 bool config_has_tls(const struct config *config);
 /* Check that the settings are consistent; part of config_check(). */
-enum error config_tls_check(const struct config *config, struct reason *why) MUST_USE;
+enum error config_tls_check(const struct config *config, struct reason *why);
 
 #endif

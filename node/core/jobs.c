@@ -55,7 +55,7 @@ void job_record(enum job_id job, const char *step, const char *why, uint64_t now
         record->failed_step = step;
         record->health.error_ms = now_ms;
         record->health.n_errors++;
-        (void)fail(&record->health.error, ERROR_IO, "could not %s: %s", step, why);
+        reason_set(&record->health.error, "could not %s: %s", step, why);
         is_logged = now_ms >= record->quiet_until_ms;
         record->quiet_until_ms = is_logged ? now_ms + LOG_EVERY_MS : record->quiet_until_ms;
     } else if (!is_open || strcmp(step, record->failed_step) == 0) {

@@ -14,7 +14,7 @@ struct network {
 };
 
 /* "10.1.0.0/16", "fd00::/8", or one address. ERROR_INVALID with a sentence. */
-enum error network_parse(const char *text, struct network *out, struct reason *why) MUST_USE;
+enum error network_parse(const char *text, struct network *out, struct reason *why);
 bool network_has(const struct network *network, const struct sockaddr *address);
 /* The same for an address as 16 bytes, IPv4 as ::ffff:a.b.c.d. */
 bool network_has_bytes(const struct network *network, const uint8_t address[16]);

@@ -145,7 +145,7 @@ enum error own_address_only(char host[HOST_MAX], struct reason *why)
         uv_free_interface_addresses(addresses, n);
     }
     if (n_found != 1) {
-        (void)fail(why, ERROR_INVALID,
+        reason_set(why,
                    n_found == 0 ? "this machine has no address that other machines can reach%s"
                                 : "this machine has several addresses: %s. Use --address to select "
                                   "the one that other nodes can reach",

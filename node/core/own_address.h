@@ -9,13 +9,13 @@
 #define ADDRESS_MAX 80 /* host:port. */
 
 /* Check a host name or an IP address, with or without brackets. ERROR_INVALID. */
-enum error own_address_parse(const char *text, char host[HOST_MAX], struct reason *why) MUST_USE;
+enum error own_address_parse(const char *text, char host[HOST_MAX], struct reason *why);
 /* This machine's only address that is not loopback. IPv6 addresses count only if there is no IPv4
  * address. ERROR_INVALID: there is none, or several; why lists them. */
-enum error own_address_only(char host[HOST_MAX], struct reason *why) MUST_USE;
+enum error own_address_only(char host[HOST_MAX], struct reason *why);
 /* The source address of packets to peer ("host:port"). Sends nothing to the peer, but looks up its
  * name. ERROR_UNAVAILABLE, ERROR_TIMEOUT. */
-enum error own_address_towards(const char *peer, char host[HOST_MAX], struct reason *why) MUST_USE;
+enum error own_address_towards(const char *peer, char host[HOST_MAX], struct reason *why);
 
 /* Returns true if this machine can listen on the host of "host:port". It is false for a name. */
 bool own_address_is_local(const char *address);

@@ -5,6 +5,6 @@
 
 /* Restart in place: the same program with the same arguments and process id, so that a supervisor
  * does not notice. Files and threads end as at an exit. Returns only after a failure. */
-enum error process_reexec(struct reason *why) MUST_USE;
+enum error process_reexec(struct reason *why);
 
 #endif

@@ -8,7 +8,7 @@
  * as for plain_text_read(); call secret_release() in any case. ERROR_INVALID: the file is empty, or
  * damaged UTF-16. */
 enum error secret_file_read(const char *directory, const char *name, size_t limit,
-                            struct buffer *out, struct reason *why) MUST_USE;
+                            struct buffer *out, struct reason *why);
 /* Wipe and release. */
 void secret_release(struct buffer *secret);
 

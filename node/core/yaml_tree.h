@@ -62,10 +62,9 @@ struct yaml_tree {
 /* Read the only document of a file, after plain_text_decode(); a second one is refused unless it is
  * empty. ERROR_INVALID with a sentence, for out->line; ERROR_TOO_LARGE beyond the limits. Release
  * *out in any case. */
-enum error yaml_tree_read(struct bytes text, struct yaml_tree *out, struct reason *why) MUST_USE;
+enum error yaml_tree_read(struct bytes text, struct yaml_tree *out, struct reason *why);
 /* The same for a file with any number of documents: the root lists those that are not empty. */
-enum error yaml_tree_read_all(struct bytes text, struct yaml_tree *out,
-                              struct reason *why) MUST_USE;
+enum error yaml_tree_read_all(struct bytes text, struct yaml_tree *out, struct reason *why);
 void yaml_tree_release(struct yaml_tree *tree);
 /* The number of a YAML_KIND_INTEGER; false: it does not fit into 64 bits. */
 bool yaml_node_integer(const struct yaml_node *node, int64_t *out);

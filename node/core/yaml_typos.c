@@ -112,8 +112,7 @@ bool yaml_typo_in_word(struct bytes text, const struct yaml_word *word, struct r
         there = odd_character_find(text, 0);
     }
     odd_character_describe(text, there, &what);
-    (void)fail(why, ERROR_INVALID, "%s, or put the text in double quotes if it is intended",
-               what.text);
+    reason_set(why, "%s, or put the text in double quotes if it is intended", what.text);
     return true;
 }
 
@@ -165,7 +164,7 @@ size_t yaml_typo_in_bytes(struct bytes text, size_t offset, bool *names_line, st
     }
     *names_line = odd.kind != ODD_NONE && bytes_find(text, '\0') < 0;
     if (!*names_line) {
-        (void)fail(why, ERROR_INVALID, "this is not text, or is damaged UTF-16: save it as UTF-8");
+        reason_set(why, "this is not text, or is damaged UTF-16: save it as UTF-8");
     } else {
         odd_character_describe(text, odd, why);
         offset = odd.at;
@@ -184,15 +183,14 @@ void yaml_typo_in_syntax(struct bytes text, const char *problem, size_t since,
     struct reason what;
 
     if (tab > 0) {
-        (void)fail(why, ERROR_INVALID, "column %zu has a tab: YAML is indented with spaces", tab);
+        reason_set(why, "column %zu has a tab: YAML is indented with spaces", tab);
     } else if (bytes_starts_with(bytes_slice(text, offset_of(text, place.line, place.column), 3),
                                  BYTES_LITERAL("```"))) {
-        (void)fail(why, ERROR_INVALID, "``` belongs to Markdown, not to YAML: remove this line");
+        reason_set(why, "``` belongs to Markdown, not to YAML: remove this line");
     } else if (odd.kind != ODD_NONE) {
         odd_character_describe(text, odd, &what);
-        (void)fail(why, ERROR_INVALID, "%s at column %zu; %s", problem, place.column + 1,
-                   what.text);
+        reason_set(why, "%s at column %zu; %s", problem, place.column + 1, what.text);
     } else {
-        (void)fail(why, ERROR_INVALID, "%s at column %zu", problem, place.column + 1);
+        reason_set(why, "%s at column %zu", problem, place.column + 1);
     }
 }

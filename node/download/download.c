@@ -120,8 +120,8 @@ static void refuse_content(struct download *download)
     struct reason why;
 
     digest_format(&download->digest, digest);
-    fail(&why, ERROR_DIGEST, "%s: its %s sent the wrong content for %s", download->repository,
-         downloads->origin->noun, digest);
+    reason_set(&why, "%s: its %s sent the wrong content for %s", download->repository,
+               downloads->origin->noun, digest);
     LOG_WARN("%s", why.text);
     atomic_fetch_add(&downloads->n_wrong, 1);
     wrong_note(&downloads->wrong, &download->digest, clock_monotonic_ms());

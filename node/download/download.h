@@ -95,6 +95,6 @@ bool download_is_worth_its_end(const struct download *download);
 /* True if it passes through memory, and its client has not read the waiting bytes for a while. */
 bool download_is_stalled(const struct download *download);
 /* May another member rely on it? ERROR_IO: this node has failed at the origin. */
-enum error download_check_relied_on(const struct download *download, struct reason *why) MUST_USE;
+enum error download_check_relied_on(const struct download *download, struct reason *why);
 
 #endif

@@ -214,9 +214,9 @@ static void admit(struct follower *follower)
     }
     if (!wrong_allows(&downloads->wrong, &follower->digest, follower->offset,
                       clock_monotonic_ms())) {
-        fail(&follower->why, ERROR_DIGEST,
-             "the %s sent the wrong content for this digest: start the download again",
-             downloads->origin->noun);
+        reason_set(&follower->why,
+                   "the %s sent the wrong content for this digest: start the download again",
+                   downloads->origin->noun);
         refuse(follower, ERROR_DIGEST, WRONG_MS / 1000);
         return;
     }

@@ -30,7 +30,7 @@ struct room {
 struct room room_find(struct downloads *downloads, const struct follower *follower);
 /* Would this many more bytes, and the rest of the running downloads, leave room for uploads?
  * Otherwise returns ERROR_FULL, with a reason for the client. why may be NULL. */
-enum error room_check(struct downloads *downloads, uint64_t size, struct reason *why) MUST_USE;
+enum error room_check(struct downloads *downloads, uint64_t size, struct reason *why);
 /* Returns ERROR_FULL, with that reason. */
 enum error room_fail(const struct downloads *downloads, struct reason *why);
 /* True if the follower relies on this node to store the blob. */

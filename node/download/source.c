@@ -147,8 +147,8 @@ static enum error explain_trouble(const struct source *source, struct reason *wh
                          name_of(source, source->members[i]).text);
         }
     }
-    fail(why, source->trouble_error, "%.380s (on %s%s)", source->trouble.text,
-         name_of(source, source->members[source->self]).text, buffer_string(&others));
+    reason_set(why, "%.380s (on %s%s)", source->trouble.text,
+               name_of(source, source->members[source->self]).text, buffer_string(&others));
     why->code = source->trouble.code;
     buffer_release(&others);
     return source->trouble_error;
@@ -196,8 +196,7 @@ static void read_refusal(const struct source *source, struct reason *why)
         error = json_array_get(json_object_get(body, "errors"), 0);
     }
     text = json_member_string(error, "message");
-    (void)fail(why, ERROR_PEER, "%s",
-               text != NULL ? text : "the node that downloads this blob cannot get it");
+    reason_set(why, "%s", text != NULL ? text : "the node that downloads this blob cannot get it");
     reason = error_reason_of(peer_status(&source->peer), error);
     /* A general reason follows from the error with which this node answers. */
     if (reason != reason_code_parse(json_member_bytes(error, "code"))) {
@@ -504,8 +503,8 @@ void source_tick(struct source *source, bool is_congested)
         return;
     }
     member = name_of(source, source->members[source->next - 1]);
-    fail(&why, ERROR_IO, "%s: %s" PACE_TEXT, source->repository, is_at_origin ? "its " : "",
-         is_at_origin ? origin->noun : member.text, source->pace.rate);
+    reason_set(&why, "%s: %s" PACE_TEXT, source->repository, is_at_origin ? "its " : "",
+               is_at_origin ? origin->noun : member.text, source->pace.rate);
     LOG_INFO("%s, so the rest of a blob is requested again", why.text);
     if (!is_at_origin) {
         leave_slow_member(source, verdict);

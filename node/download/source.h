@@ -93,7 +93,7 @@ void source_start(struct source *source, struct downloads *downloads,
  * called before this returns. */
 void source_go_upstream(struct source *source);
 /* May another member begin to rely on this node? ERROR_IO: it has failed at the origin. */
-enum error source_check_relied_on(const struct source *source, struct reason *why) MUST_USE;
+enum error source_check_relied_on(const struct source *source, struct reason *why);
 /* Call regularly: replaces a request that crawls, unless the link is congested. done() may be
  * called before this returns. */
 void source_tick(struct source *source, bool is_congested);

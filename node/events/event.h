@@ -87,7 +87,7 @@ bool event_keep_places(struct event *event,
 bool event_matches(const struct event *event, const struct event_filter *filter);
 /* Returns OK if the pattern matches an existing event type. Otherwise returns ERROR_INVALID, and
  * the reason suggests a similar type. */
-enum error event_pattern_check(struct bytes pattern, struct reason *why) MUST_USE;
+enum error event_pattern_check(struct bytes pattern, struct reason *why);
 /* Returns true if the pattern matches an event about a tag. */
 bool event_pattern_takes_tags(struct bytes pattern);
 
@@ -116,7 +116,7 @@ bool event_cursor_number(struct bytes text, uint64_t *out);
 /* Parses a cursor of this cluster. Returns ERROR_INVALID if text is not a valid cursor, and
  * ERROR_CONFLICT if it belongs to another cluster. The number may be beyond the end of the log. */
 enum error event_cursor_parse(struct catalog_txn *txn, struct bytes text, uint64_t *number,
-                              struct reason *why) MUST_USE;
+                              struct reason *why);
 
 /* The setting that an event's data is about: its new form, or else its last form, or else the
  * details. Borrowed from data. */

@@ -61,14 +61,14 @@ struct post {
  * results in POST_FAILED. */
 enum error post_start(struct post *post, struct catalog_txn *txn,
                       const struct webhook_record *webhook, const struct event *event,
-                      struct reason *why) MUST_USE;
+                      struct reason *why);
 /* Ask the service of a gate, with the same errors. document is shared. Unless callback is NULL, the
  * document gets a URL with this path at the member that sends it, which can check its token. */
 enum error post_start_gate(struct post *post, const struct webhook_settings *settings,
                            const char *id, json_t *document, const char *callback,
-                           struct reason *why) MUST_USE;
+                           struct reason *why);
 /* Make the attempt for another member, whose question is shared, or check one of the two below. */
-enum error post_serve(struct post *post, json_t *question, struct reason *why) MUST_USE;
+enum error post_serve(struct post *post, json_t *question, struct reason *why);
 /* In the callback of post_serve(): returns the new answer for the member. */
 json_t *post_answer(const struct post *post, const struct post_outcome *outcome);
 

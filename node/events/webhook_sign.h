@@ -24,12 +24,11 @@ struct webhook_secret {
 /* Starts to read the file name in directory, the setting webhook_secrets. Read it for each use, so
  * that it can be rotated. ERROR_NOT_FOUND, without a callback: the directory is not set (""). */
 enum error webhook_file_read(uv_loop_t *loop, struct file_read *read, const char *directory,
-                             const char *name, size_t limit, file_read_cb cb,
-                             struct reason *why) MUST_USE;
+                             const char *name, size_t limit, file_read_cb cb, struct reason *why);
 /* Takes the secret from the copy of the file name. webhook_secret_release() out even after an
  * error, which is that of the copy or ERROR_INVALID. */
 enum error webhook_secret_parse(const struct file_copy *file, const char *name,
-                                struct webhook_secret *out, struct reason *why) MUST_USE;
+                                struct webhook_secret *out, struct reason *why);
 void webhook_secret_release(struct webhook_secret *secret);
 /* The value of webhook-signature. */
 void webhook_sign(const struct webhook_secret *secret, const char *id, uint64_t time_s,

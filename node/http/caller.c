@@ -284,7 +284,7 @@ static enum error check_again(struct exchange *exchange, struct reason *why)
     if (error == OK) {
         error = caller_decide(exchange, &identity, NULL);
         if (error != OK) { /* The decision's own text may name the owner of a virtual name. */
-            (void)fail(why, error, "your permission to do this was revoked in the meantime");
+            reason_set(why, "your permission to do this was revoked in the meantime");
         }
     }
     if (error == OK) {

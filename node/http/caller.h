@@ -28,12 +28,12 @@ struct bytes exchange_login_key(const struct exchange *exchange);
 bool exchange_has_image_key(const struct exchange *exchange);
 /* For a request that creates a login for later. ERROR_UNAVAILABLE: the caller's directory is
  * silent, and only a cached answer identifies the caller. */
-enum error exchange_check_online(const struct exchange *exchange, struct reason *why) MUST_USE;
+enum error exchange_check_online(const struct exchange *exchange, struct reason *why);
 
 /* Do the login, the route's right and the rights that the handler relied on still count, by this
  * node's catalog? Nearly free if nothing was applied since the last check.
  * ERROR_UNAUTHORIZED, ERROR_DENIED. */
-enum error exchange_confirm(struct exchange *exchange, struct reason *why) MUST_USE;
+enum error exchange_confirm(struct exchange *exchange, struct reason *why);
 /* The same; false: the refusal was answered, without the headers that were set so far. */
 bool exchange_is_confirmed(struct exchange *exchange);
 
@@ -51,7 +51,7 @@ void exchange_write_credential(const struct exchange *exchange, struct buffer *o
 
 /* access_decide() for the request's route. identity: the exchange's, or a copy with a view. */
 enum error caller_decide(const struct exchange *exchange, const struct identity *identity,
-                         struct reason *why) MUST_USE;
+                         struct reason *why);
 /* Is the caller a user whose login no longer counts, by this node's catalog? Sets why only then. */
 bool caller_login_has_ended(struct exchange *exchange, struct reason *why);
 /* Take the credential from a check that succeeded, after exchange_log_in_as(). */

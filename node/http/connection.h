@@ -17,7 +17,7 @@ void connection_advance(struct connection *connection);
 void connection_write(struct connection *connection, struct bytes bytes);
 /* Like stream_send_file(). */
 enum error connection_send_file(struct connection *connection, int fd, uint64_t offset, size_t size,
-                                size_t *taken, struct reason *why) MUST_USE;
+                                size_t *taken, struct reason *why);
 void connection_close(struct connection *connection);
 /* Check the deadlines. */
 void connection_sweep(struct connection *connection, uint64_t now_ms);

@@ -49,7 +49,7 @@ static enum error find_route(struct exchange *exchange, struct reason *why)
                     "this port is a mirror: it serves only images, below /v2/");
     }
     if (error == ERROR_NOT_FOUND) {
-        (void)fail(why, error, "there is nothing at this path");
+        reason_set(why, "there is nothing at this path");
         reason_set_code(why, REASON_ROUTE_UNKNOWN);
     }
     return error;

@@ -67,7 +67,7 @@ bool exchange_may_in(const struct exchange *exchange, struct catalog_txn *txn, u
 /* Like exchange_may(), with a reason. Returns ERROR_UNAUTHORIZED if a login or another token is
  * needed, and ERROR_DENIED if the permission is missing. */
 enum error exchange_check_action(const struct exchange *exchange, unsigned action,
-                                 struct bytes repository, struct reason *why) MUST_USE;
+                                 struct bytes repository, struct reason *why);
 /* exchange_view_access() prepares checks of many repositories (node/access/decision.h). */
 struct access_view;
 void exchange_view_access(const struct exchange *exchange, struct catalog_txn *txn,

@@ -11,10 +11,10 @@
 const uint8_t *http_line_end(struct bytes text);
 /* head: complete lines that end with CRLF, including the empty one. ERROR_INVALID; ERROR_TOO_LARGE
  * with *status 431. */
-enum error http_head_check(struct bytes head, unsigned *status, struct reason *why) MUST_USE;
+enum error http_head_check(struct bytes head, unsigned *status, struct reason *why);
 
 /* Does the client use another protocol than HTTP/1.1? Returns a message for it, and the protocol in
  * *name; NULL: these bytes do not show that. */
-const char *http_other_protocol(struct bytes start, const char **name) MUST_USE;
+[[nodiscard]] const char *http_other_protocol(struct bytes start, const char **name);
 
 #endif

@@ -25,6 +25,6 @@ struct bytes exchange_name_used(const struct exchange *exchange, struct bytes re
 /* The error for a caller who was refused a pull. For a name in a virtual repository, ERROR_DENIED
  * becomes ERROR_REPOSITORY_UNKNOWN, so that it does not show that some member has the name. */
 enum error names_hide_owner(const struct exchange *exchange, struct bytes repository,
-                            enum error error, struct reason *why) MUST_USE;
+                            enum error error, struct reason *why);
 
 #endif

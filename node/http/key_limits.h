@@ -14,7 +14,7 @@ struct identity;
 
 /* Returns ERROR_DENIED if the request's route is beyond the limits of the identity's key. */
 enum error key_limits_check_route(const struct exchange *exchange, const struct identity *identity,
-                                  struct reason *why) MUST_USE;
+                                  struct reason *why);
 /* access_key_allows() for the caller. With ACTION_ADMIN and an empty repository, it asks whether
  * the login has the whole authority of its account. txn may be NULL for the current catalog. */
 bool exchange_key_allows(const struct exchange *exchange, struct catalog_txn *txn, unsigned action,

@@ -14,11 +14,11 @@ struct http_listener_options;
 struct stream;
 
 enum error http_listener_open(const struct http_listener_options *options,
-                              struct http_listener **out, struct reason *why) MUST_USE;
+                              struct http_listener **out, struct reason *why);
 /* Also accept the local administrator, at the socket of node/core/admin_socket.h, until the
  * listener closes. After an error, the port still works. */
 enum error http_listener_add_admin_socket(struct http_listener *listener, const char *data_dir,
-                                          struct reason *why) MUST_USE;
+                                          struct reason *why);
 /* The listening address, with the port that the kernel chose for port 0. */
 void http_listener_address(const struct http_listener *listener, char text[64]);
 /* Refuse new clients, let running exchanges finish for at most drain_ms, then call closed_cb. After

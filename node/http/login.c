@@ -144,7 +144,7 @@ void exchange_admit(struct exchange *exchange)
     enum error error = decide(exchange, &why);
 
     if (refusal == NULL && certificate_refusal(exchange) != NULL) {
-        (void)fail(&certificate, ERROR_UNAUTHORIZED, "your certificate is not accepted: %.300s",
+        reason_set(&certificate, "your certificate is not accepted: %.300s",
                    certificate_refusal(exchange));
         refusal = certificate.text;
     }
@@ -165,7 +165,7 @@ static void refuse_login(struct exchange *exchange)
 {
     struct reason why;
 
-    (void)fail(&why, ERROR_UNAUTHORIZED, "the user name or the password is wrong");
+    reason_set(&why, "the user name or the password is wrong");
     exchange_fail(exchange, ERROR_UNAUTHORIZED, &why);
 }
 

@@ -49,12 +49,12 @@ const char *http_method_name(enum http_method method);
  * ERROR_TOO_LARGE with *status 414 or 431 as soon as a limit must be exceeded; ERROR_INVALID for
  * bytes that no head has. */
 enum error http_message_find_head(struct bytes input, size_t *size, unsigned *status,
-                                  struct reason *why) MUST_USE;
+                                  struct reason *why);
 /* Parse a complete head (copied). prefix ("/registry", or "") is removed from the target if
  * present, since a proxy may already have done so. After an error, answer *status; nothing needs to
  * be released. */
 enum error http_message_open(struct http_message *message, struct bytes head, const char *prefix,
-                             unsigned *status, struct reason *why) MUST_USE;
+                             unsigned *status, struct reason *why);
 void http_message_release(struct http_message *message);
 /* The i-th header of that name (case-insensitive); NULL: there is none. */
 const struct http_field *http_message_header(const struct http_message *message, const char *name,
@@ -63,6 +63,6 @@ const struct http_field *http_message_header(const struct http_message *message,
 /* Read the next piece of the body from in: *consumed bytes were used; piece (borrowed from in) may
  * be empty. message->is_complete becomes true at the end. ERROR_INVALID: invalid chunk framing. */
 enum error http_message_body(struct http_message *message, struct bytes in, size_t *consumed,
-                             struct bytes *piece, struct reason *why) MUST_USE;
+                             struct bytes *piece, struct reason *why);
 
 #endif

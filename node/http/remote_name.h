@@ -28,7 +28,7 @@ bool remote_mirror_path(struct exchange *exchange, struct bytes *path);
 /* After the route was found: set its full name, and determine whether a remote owns it.
  * ERROR_NOT_FOUND: the client wants a mirror of a registry that no remote serves, and will continue
  * with its next mirror. ERROR_INVALID: the full name is too long. */
-enum error remote_name_resolve(struct exchange *exchange, struct reason *why) MUST_USE;
+enum error remote_name_resolve(struct exchange *exchange, struct reason *why);
 /* The full name of a repository that is named in the query or the body; valid as long as the
  * exchange. Call it only in a view: in a callback of exchange_read_fresh() or
  * exchange_read_body_fresh(), or in the handler of a route with {name}. Text that is not a name is

@@ -475,7 +475,7 @@ void exchange_fail(struct exchange *exchange, enum error error, const struct rea
     /* The reason names the owner. */
     if (error == ERROR_NAME_TAKEN && exchange->named != NULL &&
         !exchange_may(exchange, ACTION_ADMIN, BYTES_NONE)) {
-        (void)fail(&without_owner, error,
+        reason_set(&without_owner,
                    "the name %s is taken in a virtual repository: choose another one, or ask "
                    "an administrator for it (caisson virtual update --add-claim)",
                    exchange->named->used);

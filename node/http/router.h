@@ -31,20 +31,19 @@ struct path_part {
 
 /* Several tables, NULL at the end, each terminated by a row of zeros; borrowed. Every row must be
  * valid (route_is_valid()). */
-struct router *router_create(const struct route *const *tables) MUST_USE;
+[[nodiscard]] struct router *router_create(const struct route *const *tables);
 void router_destroy(struct router *router);
 
 /* path: decoded, starts with a slash, no empty components except the last. ERROR_NOT_FOUND;
  * ERROR_UNSUPPORTED: the path exists, but not with this method (allowed is set); ERROR_INVALID:
  * invalid repository name. */
 enum error router_match(const struct router *router, enum http_method method, struct bytes path,
-                        struct route_match *out) MUST_USE;
+                        struct route_match *out);
 
 /* The same, but only with the routes whose {name} is exactly this part of the path, unless it is
  * empty. A client that escapes the slashes of a name thereby states where the name ends. */
 enum error router_match_name(const struct router *router, enum http_method method,
-                             struct bytes path, struct path_part name,
-                             struct route_match *out) MUST_USE;
+                             struct bytes path, struct path_part name, struct route_match *out);
 
 /* Is a row complete? It needs methods, a pattern that starts with a slash, an access class and a
  * handler. */

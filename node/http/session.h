@@ -12,7 +12,7 @@ struct session_login;
 /* Does the request have a session, valid or not? */
 bool session_is_given(const struct exchange *exchange);
 /* ERROR_NOT_FOUND: there is none. ERROR_UNAUTHORIZED: it is not valid, or no longer. */
-enum error session_of(const struct exchange *exchange, struct session_login *out) MUST_USE;
+enum error session_of(const struct exchange *exchange, struct session_login *out);
 /* Begin a session for an authenticated user, with the following answer. False: an error was
  * answered. */
 bool session_start(struct exchange *exchange, struct bytes user, struct session_login *out);

@@ -124,16 +124,15 @@ static void fail_wait(const struct wait *wait)
     struct reason why;
 
     if (wait->index > 0) {
-        (void)fail(&why, ERROR_UNAVAILABLE,
+        reason_set(&why,
                    "X-Min-Raft-Index: this node has not reached index %llu within %d s; try again, "
                    "or use another node",
                    (unsigned long long)wait->index, CONTROL_APPLIED_MS / 1000);
     } else {
         bool is_read = (exchange_method(wait->exchange) & (HTTP_GET_ | HTTP_HEAD_)) != 0;
 
-        (void)fail(
-            &why, ERROR_UNAVAILABLE,
-            "this node cannot confirm with a quorum that its data is the newest; try again%s",
+        reason_set(
+            &why, "this node cannot confirm with a quorum that its data is the newest; try again%s",
             is_read ? ", and check `caisson status` (API clients can read with ?consistency=stale)"
                     : "");
     }

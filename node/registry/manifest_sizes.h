@@ -13,6 +13,6 @@ struct manifest;
  * ERROR_MANIFEST_BLOB_UNKNOWN, without a reason: it lacks some. The log judges that, since the
  * content may be newer than this node's catalog. */
 enum error manifest_check_sizes(const struct manifest *manifest, struct catalog_txn *txn,
-                                struct bytes name, struct reason *why) MUST_USE;
+                                struct bytes name, struct reason *why);
 
 #endif

@@ -22,7 +22,7 @@ struct reference_name {
 bool reference_read(struct exchange *exchange, struct reference_name *out);
 /* Read If-Match: "<digest>". Without the header, out has algorithm 0. False: the header has another
  * form; nothing was answered. */
-bool if_match_read(struct exchange *exchange, struct digest *out) MUST_USE;
+[[nodiscard]] bool if_match_read(struct exchange *exchange, struct digest *out);
 
 /* Answer a write that the log refused. Like exchange_fail(), but ERROR_PROMOTION_ONLY gives 403
  * with the pipeline and the command to use, and ERROR_MANIFEST_BLOB_UNKNOWN one error for each

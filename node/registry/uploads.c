@@ -111,8 +111,8 @@ static struct session *session_of(struct exchange *exchange)
         error = session_search(
             &(struct session_search){.exchange = exchange, .session = &session, .why = &why});
     } else {
-        fail(&why, error, "\"" BYTES_FMT "\" is not an upload id",
-             (int)(uuid.size < 140 ? uuid.size : 140), (const char *)uuid.data);
+        reason_set(&why, "\"" BYTES_FMT "\" is not an upload id",
+                   (int)(uuid.size < 140 ? uuid.size : 140), (const char *)uuid.data);
     }
     if (error != OK) {
         exchange_fail(exchange, error, &why);

@@ -174,7 +174,7 @@ static void give_up(struct owner_search *search, const char *why, unsigned retry
         propose(search, &search->unsure, question->member, false, settled_cb);
         return;
     }
-    (void)fail(&text, ERROR_UNAVAILABLE,
+    reason_set(&text,
                "%s/%s is not served, because the remote %s did not report whether it has that "
                "name: %.200s",
                question->virtual_name, question->name, search->remote, why);

@@ -145,5 +145,5 @@ void remote_warning_read(const char *header, struct reason *out)
 {
     const char *quote = strchr(header, '"'), *text = quote != NULL ? quote + 1 : header;
 
-    (void)fail(out, ERROR_UNAVAILABLE, "%.*s", (int)strcspn(text, "\""), text);
+    reason_set(out, "%.*s", (int)strcspn(text, "\""), text);
 }

@@ -58,6 +58,6 @@ void remote_answer_set_standing(struct remote_answer *answer, const char *standi
 /* Serialize for another member. age_ms: its current age. */
 void remote_answer_write(struct buffer *out, const struct remote_answer *answer, uint64_t age_ms);
 /* ERROR_INVALID: malformed. */
-enum error remote_answer_read(struct bytes bytes, struct remote_answer **out) MUST_USE;
+enum error remote_answer_read(struct bytes bytes, struct remote_answer **out);
 
 #endif

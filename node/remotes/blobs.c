@@ -179,8 +179,8 @@ static enum finding find_local(struct blob_pull *pull, struct catalog_txn *txn,
         return FOUND_NOT;
     }
     if (catalog_remote_blocks(txn, remote.name, &pull->digest, &blocked)) {
-        (void)fail(why, ERROR_DENIED, "this content is blocked in " BYTES_FMT ": %.*s",
-                   BYTES_ARG(remote.name), blocked.why.size > 300 ? 300 : (int)blocked.why.size,
+        reason_set(why, "this content is blocked in " BYTES_FMT ": %.*s", BYTES_ARG(remote.name),
+                   blocked.why.size > 300 ? 300 : (int)blocked.why.size,
                    (const char *)blocked.why.data);
         return FOUND_FORBIDDEN;
     }

@@ -129,12 +129,12 @@ static void answer_unknown(struct upstream_fetch *fetch)
                                                        : ERROR_MANIFEST_UNKNOWN;
 
     /* Members of earlier releases look for the words "or hides it from the remote". */
-    fail(&why, error, "%s: its registry has no such %s", fetch->remote,
-         fetch->request.answer.is_hidden   ? "repository, or hides it from the remote"
-         : lookup->kind == REMOTE_ASK_TAGS ? "repository"
-         : lookup->kind == REMOTE_ASK_TAG  ? "tag"
-         : is_about_blob(lookup)           ? "blob"
-                                           : "manifest");
+    reason_set(&why, "%s: its registry has no such %s", fetch->remote,
+               fetch->request.answer.is_hidden   ? "repository, or hides it from the remote"
+               : lookup->kind == REMOTE_ASK_TAGS ? "repository"
+               : lookup->kind == REMOTE_ASK_TAG  ? "tag"
+               : is_about_blob(lookup)           ? "blob"
+                                                 : "manifest");
     why.code = fetch->request.answer.is_hidden ? REASON_UNKNOWN_OR_HIDDEN : REASON_NONE;
     fetch_fail(fetch, error, &why, 0, UNKNOWN_MS);
 }
@@ -236,8 +236,8 @@ static void answer_blocked(struct upstream_fetch *fetch, const struct digest *di
     struct reason why;
 
     digest_format(digest, text);
-    fail(&why, ERROR_DENIED, "%s must not have %s: `caisson remote show %s` shows why",
-         fetch->remote, text, fetch->remote);
+    reason_set(&why, "%s must not have %s: `caisson remote show %s` shows why", fetch->remote, text,
+               fetch->remote);
     answer = remote_answer_fail(ERROR_DENIED, &why, 0);
     answer->digest = *digest;
     answer->fresh_for_ms = STALE_MS;
@@ -315,8 +315,8 @@ static void manifest_recorded(void *data, enum error error, const struct reason 
         struct reason refused;
 
         remote_answer_release(answer);
-        fail(&refused, error, "%s: its registry sent a manifest that cannot be served: %.300s",
-             fetch->remote, why->text);
+        reason_set(&refused, "%s: its registry sent a manifest that cannot be served: %.300s",
+                   fetch->remote, why->text);
         fetch_fail(fetch, ERROR_UNAVAILABLE, &refused, REMOTE_RETRY_S, STALE_MS);
         return;
     }
@@ -549,9 +549,9 @@ static void answer_offline(struct upstream_fetch *fetch)
 {
     struct reason why;
 
-    fail(&why, ERROR_MANIFEST_UNKNOWN,
-         "%s is offline and does not have this: `caisson remote show %s` shows its settings",
-         fetch->remote, fetch->remote);
+    reason_set(&why,
+               "%s is offline and does not have this: `caisson remote show %s` shows its settings",
+               fetch->remote, fetch->remote);
     fetch_fail(fetch,
                fetch->lookup->kind == REMOTE_ASK_TAGS ? ERROR_REPOSITORY_UNKNOWN
                                                       : ERROR_MANIFEST_UNKNOWN,

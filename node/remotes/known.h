@@ -19,6 +19,6 @@ struct known_remote {
  * deleted. ERROR_DENIED: its settings forbid the name. ERROR_UNAVAILABLE: a newer version wrote its
  * settings. */
 enum error known_remote(struct catalog_txn *txn, struct bytes repository, struct known_remote *out,
-                        struct reason *why) MUST_USE;
+                        struct reason *why);
 
 #endif

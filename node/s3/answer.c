@@ -106,7 +106,7 @@ static enum s3_result refuse(const struct s3_reply *reply, const struct refusal 
     } else if (result == S3_WRONG_REGION && region[0] != '\0') {
         snprintf(hint, sizeof hint, " (its region is %.63s)", region);
     }
-    (void)fail(why, ERROR_PEER, "it responded with status %u%s%s%s", reply->status,
+    reason_set(why, "it responded with status %u%s%s%s", reply->status,
                refusal->code[0] != '\0' ? " " : "", refusal->code, hint);
     controls_hide(why->text);
     if (refusal->message[0] != '\0') {
@@ -347,12 +347,12 @@ enum s3_result s3_answer_read(const struct s3_reply *reply, struct s3_answer *ou
     }
     if (documents[reply->operation].root != NULL && !read_document(reply, out)) {
         s3_answer_release(out);
-        (void)fail(why, ERROR_PEER, "its response is not a valid %s: is this an S3 endpoint?",
+        reason_set(why, "its response is not a valid %s: is this an S3 endpoint?",
                    documents[reply->operation].root);
         return S3_UNAVAILABLE;
     }
     if (documents[reply->operation].root == NULL && !is_receipt(reply)) {
-        (void)fail(why, ERROR_PEER, "its response %u %s: is this an S3 endpoint?", reply->status,
+        reason_set(why, "its response %u %s: is this an S3 endpoint?", reply->status,
                    reply->body.size > 0 ? "has an unexpected body" : "has no ETag");
         return S3_UNAVAILABLE;
     }

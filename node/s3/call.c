@@ -129,7 +129,7 @@ static void call_free(struct s3_call *call)
 static void distrust(struct s3_call *call, const char *text)
 {
     call->result = S3_UNAVAILABLE;
-    (void)fail(&call->why, ERROR_PEER, "%s", text);
+    reason_set(&call->why, "%s", text);
     hop_enough(call->hop);
 }
 
@@ -269,7 +269,7 @@ static enum s3_result judge(struct s3_call *call, const struct hop *hop, enum er
         return error == ERROR_DENIED ? S3_REFUSED : S3_UNAVAILABLE;
     }
     if (call->is_content) {
-        (void)fail(&call->why, ERROR_PEER, "its response ends too early");
+        reason_set(&call->why, "its response ends too early");
         return S3_UNAVAILABLE;
     }
     return read_answer(call, hop);
@@ -458,7 +458,7 @@ static void call_kick(struct s3_call *call)
     if (call->is_hopeless && call->request->status == 0) {
         call->silences++;
         forget_refusal(call);
-        (void)fail(&call->why, ERROR_TIMEOUT, "it does not respond to any request");
+        reason_set(&call->why, "it does not respond to any request");
         finish(call, S3_UNAVAILABLE);
         return;
     }
@@ -614,7 +614,7 @@ void s3_fail_all(struct s3 *s3)
         struct s3_call *call = container_of(item, struct s3_call, link);
 
         if (call->request != NULL && call->is_failing) {
-            (void)fail(&call->why, ERROR_UNAVAILABLE, "this node has stopped using the bucket");
+            reason_set(&call->why, "this node has stopped using the bucket");
             finish(call, S3_UNAVAILABLE);
         }
     }

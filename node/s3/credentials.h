@@ -23,8 +23,7 @@ void s3_credentials_close(struct s3_credentials *credentials);
  * loop's next turn. ERROR_BUSY: ask again, at the latest after ready_cb. ERROR_UNAVAILABLE,
  * ERROR_TIMEOUT: the source has failed. Others: it is set up wrongly. */
 enum error s3_credentials_get(struct s3_credentials *credentials, const struct s3_place *place,
-                              uint64_t least_ms, const struct sign_keys **out,
-                              struct reason *why) MUST_USE;
+                              uint64_t least_ms, const struct sign_keys **out, struct reason *why);
 /* Why the last renewal failed; "": it did not. */
 const struct reason *s3_credentials_failure(const struct s3_credentials *credentials);
 /* The bucket has refused the current keys: ask the source again, unless that was just done. */

@@ -18,10 +18,10 @@ struct s3_keys {
 /* Lines of "KEY:SECRET", each perhaps followed by a space and the ENDPOINT or ENDPOINT/BUCKET that
  * it is for. The line that names the place most exactly counts. */
 enum error s3_keys_of_lines(struct bytes text, const struct s3_place *place, struct s3_keys *out,
-                            struct reason *why) MUST_USE;
+                            struct reason *why);
 /* The JSON of credential_process, or of a container's or machine's service. */
-enum error s3_keys_of_json(struct bytes text, struct s3_keys *out, struct reason *why) MUST_USE;
+enum error s3_keys_of_json(struct bytes text, struct s3_keys *out, struct reason *why);
 /* The answer to AssumeRoleWithWebIdentity. */
-enum error s3_keys_of_xml(struct bytes text, struct s3_keys *out, struct reason *why) MUST_USE;
+enum error s3_keys_of_xml(struct bytes text, struct s3_keys *out, struct reason *why);
 
 #endif

@@ -15,7 +15,7 @@ struct payload *payload_open(uv_loop_t *loop, const struct s3_ask *ask,
 /* ready_cb is not called any more. Accepts NULL. */
 void payload_close(struct payload *payload);
 /* OK: it can be sent. ERROR_BUSY: its MD5 is not known yet. ERROR_IO. */
-enum error payload_status(const struct payload *payload, struct reason *why) MUST_USE;
+enum error payload_status(const struct payload *payload, struct reason *why);
 uint64_t payload_size(const struct payload *payload);
 const uint8_t *payload_md5(const struct payload *payload);
 /* Copy at most size bytes from offset on, and return their number. 0: wait for ready_cb. */

@@ -10,6 +10,6 @@
  * ERROR_INVALID: the environment gives no usable address, or forbids the service. */
 enum error s3_role_url(const char *role, const char *region,
                        const char *(*variable)(const char *name), struct buffer *out,
-                       struct reason *why) MUST_USE;
+                       struct reason *why);
 
 #endif

@@ -25,7 +25,7 @@ typedef void (*s3_role_cb)(void *data, enum error error, const struct s3_keys *k
 struct s3_role *s3_role_open(const struct s3_options *options, s3_role_cb cb, void *data);
 /* One at a time. OK: cb will run from the loop. Others: a variable or a file is missing or unfit.
  */
-enum error s3_role_fetch(struct s3_role *role, struct reason *why) MUST_USE;
+enum error s3_role_fetch(struct s3_role *role, struct reason *why);
 /* cb is not called any more. Accepts NULL. */
 void s3_role_close(struct s3_role *role);
 

@@ -212,6 +212,6 @@ void s3_cancel(struct s3_request *request);
  * endpoint is NULL or "", the URL uses that of the place. Returns ERROR_BUSY if the credentials
  * are not available yet or would expire sooner. New credentials are then being fetched. */
 enum error s3_presign(struct s3 *s3, const char *endpoint, const char *key, unsigned seconds,
-                      struct buffer *out, struct reason *why) MUST_USE;
+                      struct buffer *out, struct reason *why);
 
 #endif

@@ -15,7 +15,7 @@
 typedef bool (*xml_visit)(void *data, const char *path, const char *text);
 
 /* ERROR_INVALID: not XML, over a limit, or refused. Elements may have been visited even then. */
-enum error xml_read(struct bytes document, xml_visit visit, void *data) MUST_USE;
+enum error xml_read(struct bytes document, xml_visit visit, void *data);
 /* Append text as the content of an element. */
 void xml_escape(struct buffer *out, const char *text);
 

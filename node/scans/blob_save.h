@@ -31,8 +31,7 @@ struct scan_save {
 
 /* Make the summary and the blobs. The arguments are borrowed for the call. Any thread, and slow for
  * a large result. ERROR_TOO_LARGE. Release the save in any case. */
-enum error scan_save_prepare(struct scan_save *save, const json_t *details,
-                             struct bytes installed) MUST_USE;
+enum error scan_save_prepare(struct scan_save *save, const json_t *details, struct bytes installed);
 /* The callback runs on the worker's loop, never before this returns. */
 void scan_save_start(struct worker *worker, struct scan_save *save, scan_save_cb cb);
 void scan_save_release(struct scan_save *save);

@@ -65,7 +65,7 @@ struct scan_context {
 enum error scan_images_each(struct catalog_txn *txn, struct bytes repository,
                             const struct digest *digest,
                             void (*visit)(void *data, const struct scan_image *image), void *data,
-                            struct reason *why) MUST_USE;
+                            struct reason *why);
 
 /* Fills out from the scan record of the image, and returns true if the image needs a scan for
  * this reason. For SCAN_REASON_PROMOTION and SCAN_REASON_REQUEST, it always returns true. */

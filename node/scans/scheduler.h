@@ -87,8 +87,8 @@ void scan_scheduler_end_unwanted(const struct scheduler_view *view);
 bool scan_scheduler_is_newest_abandoned(const struct scheduler_view *view, uint64_t database_ms);
 
 /* Somebody asks for a scan, which reads the layers. False: too many requests wait. */
-bool scan_scheduler_request(const struct scheduler_view *view,
-                            const struct scan_image *image) MUST_USE;
+[[nodiscard]] bool scan_scheduler_request(const struct scheduler_view *view,
+                                          const struct scan_image *image);
 
 /* Valid as long as the view. */
 struct scan_job {

@@ -17,7 +17,7 @@ struct consensus;
 /* Call between consensus_open() and consensus_start(). *out is NULL if there is nothing to do. */
 enum error bootstrap_open(const struct cluster_files *files, struct consensus *consensus,
                           const struct catalog *catalog, struct bootstrap **out,
-                          struct reason *why) MUST_USE;
+                          struct reason *why);
 /* Call after consensus_start(); bootstrap may be NULL, here and below. done is called by the loop
  * once all commands are applied, or at once if there are none. */
 void bootstrap_start(struct bootstrap *bootstrap, void (*done)(void *data), void *data);

@@ -209,15 +209,15 @@ static void refuse(struct exchange *exchange, const struct cli_look *look)
     struct reason why;
 
     if (look->error == ERROR_NOT_FOUND) {
-        (void)fail(&why, ERROR_NOT_FOUND,
+        reason_set(&why,
                    "this node has no CLI binary for linux-%s; an administrator can install the "
                    "package caisson-cli on each node, or build the file with scripts/static and "
                    "put it into cli_dir",
                    look->architecture);
         exchange_fail(exchange, ERROR_NOT_FOUND, &why);
     } else {
-        (void)fail(
-            &why, ERROR_IO,
+        reason_set(
+            &why,
             "this node cannot read its CLI binary for linux-%s; see the node's log for the reason",
             look->architecture);
         exchange_fail_later(exchange, 0, &why);
@@ -299,14 +299,13 @@ static void get_file(struct exchange *exchange)
         return;
     }
     if (!find_architecture(exchange, &architecture)) {
-        (void)fail(&why, ERROR_NOT_FOUND,
-                   "the CLI is available only as /cli/linux-amd64 and /cli/linux-arm64");
+        reason_set(&why, "the CLI is available only as /cli/linux-amd64 and /cli/linux-arm64");
         exchange_fail(exchange, ERROR_NOT_FOUND, &why);
         return;
     }
     look = look_at(exchange_worker(exchange), architecture);
     if (look->n_waiting == WAITING_MAX) {
-        (void)fail(&why, ERROR_IO, "too many requests are waiting for the CLI binary; try again");
+        reason_set(&why, "too many requests are waiting for the CLI binary; try again");
         exchange_fail_later(exchange, 0, &why);
         return;
     }

@@ -17,17 +17,17 @@ struct node_identity;
  * files is open and locked afterwards; call cluster_files_release() in any case. Errors are those
  * of the state. ERROR_FOREIGN also means that the configuration is for another node. */
 enum error cluster_start(const struct config *config, struct cluster_files *files,
-                         struct reason *why) MUST_USE;
+                         struct reason *why);
 
 /* Gives up the member that data_state describes, and joins again as a new one with the same
  * configuration. The caller has released the old member's lock; files is as after cluster_start().
  * If the node may not join, or could not, it returns data_state_fail(). */
 enum error cluster_start_again(const struct config *config, struct cluster_files *files,
-                               const struct data_state *data_state, struct reason *why) MUST_USE;
+                               const struct data_state *data_state, struct reason *why);
 
 /* Returns ERROR_FOREIGN if the configuration names another node than the directory has. */
 enum error cluster_check_name(const struct config *config, const struct data_state *data_state,
-                              struct reason *why) MUST_USE;
+                              struct reason *why);
 /* Returns true if cluster_start() would give the member up and join again. */
 bool cluster_joins_again(const struct config *config, const struct data_state *data_state);
 
@@ -36,7 +36,7 @@ bool cluster_joins_again(const struct config *config, const struct data_state *d
  * its address towards join.peers, and the default ports. Call it after config_check(). Errors are
  * those of own_address_towards(), and ERROR_INVALID. */
 enum error cluster_complete_config(struct config *config, const struct node_identity *old,
-                                   struct reason *why) MUST_USE;
+                                   struct reason *why);
 /* Initialize files for a new node, with the configuration's directory, name and addresses. */
 void cluster_files_of(const struct config *config, struct cluster_files *files);
 

@@ -117,9 +117,8 @@ static void refuse(struct exchange *exchange)
 {
     struct reason why;
 
-    (void)fail(&why, ERROR_NOT_FOUND,
-               "this node has no such page of the manual, or cannot read it; the package "
-               "caisson-cli installs the manual in manual_dir");
+    reason_set(&why, "this node has no such page of the manual, or cannot read it; the package "
+                     "caisson-cli installs the manual in manual_dir");
     exchange_fail(exchange, ERROR_NOT_FOUND, &why);
 }
 

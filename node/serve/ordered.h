@@ -11,7 +11,7 @@ struct node;
 
 /* Call before the catalog is open. Until the cluster has a certificate, clients get one that the
  * node made itself, which they refuse. Does nothing if the configuration has no authority. */
-enum error ordered_open(struct node *node, struct reason *why) MUST_USE;
+enum error ordered_open(struct node *node, struct reason *why);
 /* Use the catalog's certificate for new connections, if it has changed. */
 void ordered_take(struct node *node);
 

@@ -10,7 +10,7 @@ struct node;
 
 /* Open files, locks, TLS, catalog, blobs and log, in this order. After a failure the process has to
  * exit, which closes everything. */
-enum error node_state_open(struct node *node, struct reason *why) MUST_USE;
+enum error node_state_open(struct node *node, struct reason *why);
 /* From the identity that node_state_open() read. */
 struct bytes node_certificate(const struct node *node);
 struct bytes node_key(const struct node *node);

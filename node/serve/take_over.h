@@ -16,6 +16,6 @@ extern const struct route routes_take_over_of_peers[];
 /* Call it before the node's files are opened. It carries out a plan that is decided, and sets
  * node->has_seceded for one that is not. A fenced member only returns after an error: it answers
  * 503 until the process ends. */
-enum error take_over_at_start(struct node *node, struct reason *why) MUST_USE;
+enum error take_over_at_start(struct node *node, struct reason *why);
 
 #endif

@@ -16,14 +16,14 @@ struct worker;
  * set here. */
 enum error worker_open(struct worker *worker, const struct peers_options *peers,
                        struct http_listener_options *clients,
-                       struct http_listener_options *internal, struct reason *why) MUST_USE;
+                       struct http_listener_options *internal, struct reason *why);
 /* Open one more listener, whose root is the mirror of another registry. */
 enum error worker_open_mirror(struct worker *worker, struct http_listener_options *options,
-                              struct reason *why) MUST_USE;
+                              struct reason *why);
 /* Open one more listener, for certificate authorities, which use plain HTTP
  * (node/api/certificates/challenge.c). */
 enum error worker_open_authorities(struct worker *worker, struct http_listener_options *options,
-                                   struct reason *why) MUST_USE;
+                                   struct reason *why);
 /* Call these two on the worker's thread. The first begins a stop: transfers that are making
  * progress have drain_ms from now on (node/http/transfers.h), and the clients' ports close unless
  * keeps_clients is set. The second adds those transfers to *out. */

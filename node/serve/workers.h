@@ -9,7 +9,7 @@ struct node;
 struct worker;
 
 /* Open the workers with their listeners and the tasks of worker 0. */
-enum error node_workers_open(struct node *node, struct reason *why) MUST_USE;
+enum error node_workers_open(struct node *node, struct reason *why);
 /* Start their threads. Clients that have connected before have waited for this. */
 void node_workers_start(struct node *node);
 /* Call on worker 0's thread: end repair, promoter and upload sessions. */

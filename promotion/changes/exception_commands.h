@@ -27,13 +27,13 @@ enum exception_state { EXCEPTION_ACTIVE, EXCEPTION_EXPIRING, EXCEPTION_EXPIRED }
 enum exception_state exception_state_at(const struct exception_record *exception, uint64_t now_ms);
 
 /* Returns ERROR_INVALID with a sentence. */
-enum error exception_name_check(struct bytes name, struct reason *why) MUST_USE;
+enum error exception_name_check(struct bytes name, struct reason *why);
 /* Checks the name and the settings, but does not compare the expiry time with the present. Returns
  * ERROR_INVALID with a sentence. */
-enum error exception_check(const struct exception_record *exception, struct reason *why) MUST_USE;
+enum error exception_check(const struct exception_record *exception, struct reason *why);
 /* Returns ERROR_INVALID with a sentence if the exception has expired at now_ms. */
 enum error exception_time_check(const struct exception_record *exception, uint64_t now_ms,
-                                struct reason *why) MUST_USE;
+                                struct reason *why);
 /* Can the glob match a repository of any stage of the pipeline? */
 bool exception_reaches(struct bytes glob, const struct pipeline *pipeline);
 

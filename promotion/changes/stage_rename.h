@@ -23,7 +23,7 @@ struct pipeline;
 /* Returns ERROR_CONFLICT if a freeze or a quarantine would stop covering repositories because they
  * move to a stage of another name, and the hold cannot follow them. */
 enum error stage_rename_check(struct catalog_txn *txn, const struct pipeline *pipeline,
-                              uint64_t now_ms, struct reason *why) MUST_USE;
+                              uint64_t now_ms, struct reason *why);
 
 /* In apply, after the document was saved with this number. The work depends on the numbers of holds
  * and open promotions, but not on the length of the history. */

@@ -18,13 +18,12 @@ struct stage;
  * otherwise the errors of stage_tags_check() and read_only_refuse(). Below LEVEL_7, all
  * may. */
 enum error stage_admit(struct catalog_txn *txn, const struct stage *stage,
-                       const struct promotion *promotion, uint64_t now_ms,
-                       struct reason *why) MUST_USE;
+                       const struct promotion *promotion, uint64_t now_ms, struct reason *why);
 
 /* In apply: if stage_admit() allows it, link everything that belongs to the items, then set the
  * tags that make it visible. Their time in the stage begins now. Delete the tags of the items that
  * leave, and record the releases. */
 enum error stage_enter(const struct command_context *context, const struct stage *stage,
-                       const struct promotion *promotion, struct reason *why) MUST_USE;
+                       const struct promotion *promotion, struct reason *why);
 
 #endif

@@ -34,8 +34,7 @@ bool merge_find(struct catalog_txn *txn, const struct promotion *promotion,
  * ERROR_GATE if the target accepts pushes, and ERROR_INVALID if a runnable image would enter. Reads
  * the source, the target, ours and theirs. */
 enum error merge_admit(struct catalog_txn *txn, const struct promotion *promotion,
-                       const struct attachment_merge *merge, uint64_t now_ms,
-                       struct reason *why) MUST_USE;
+                       const struct attachment_merge *merge, uint64_t now_ms, struct reason *why);
 
 /* The result is a promotion_result. ERROR_CONFLICT: a tag has moved meanwhile, or merge_admit()
  * refuses. ERROR_INVALID: the manifest is not the union of both. */

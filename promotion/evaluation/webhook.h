@@ -30,7 +30,7 @@ const struct webhook_settings *webhook_settings_of(const struct stage *stage, st
 /* Does a gate of any pipeline sign with the secret of this name? Loads every pipeline, and fails
  * with a sentence if one cannot be read. */
 enum error webhook_secret_is_of_gate(struct catalog_txn *txn, struct bytes secret, bool *out,
-                                     struct reason *why) MUST_USE;
+                                     struct reason *why);
 
 /* The id of one request: the same at every node and after a change of leader, but new for another
  * plan and after an answer has expired. */

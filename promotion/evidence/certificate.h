@@ -15,7 +15,6 @@ struct trust;
 /* Check that the claim's certificate verifies it and belongs to a root and an identity of the
  * trust. ERROR_DENIED with the refusal. */
 enum error certificate_verify(const struct trust *trust, const struct signature_claim *claim,
-                              uint64_t now_ms, struct signer *out,
-                              struct refusal *refusal) MUST_USE;
+                              uint64_t now_ms, struct signer *out, struct refusal *refusal);
 
 #endif

@@ -38,8 +38,7 @@ const char *ci_claim_name(enum ci_claim claim);
 extern const char *const ci_run_members[];
 
 /* Checks the shape of those members. ERROR_INVALID with a sentence that begins with place. */
-enum error ci_run_check_members(const json_t *identity, const char *place,
-                                struct reason *why) MUST_USE;
+enum error ci_run_check_members(const json_t *identity, const char *place, struct reason *why);
 /* True if the identity has any of them. */
 bool ci_run_is_required(const json_t *identity);
 /* True if the identity accepts only certain repositories, or only those of certain owners. */

@@ -8,6 +8,6 @@
 struct evidence_layer;
 struct refusal;
 
-enum error evidence_cosign(const struct evidence_layer *layer, struct refusal *refusal) MUST_USE;
+enum error evidence_cosign(const struct evidence_layer *layer, struct refusal *refusal);
 
 #endif

@@ -15,8 +15,8 @@ bool document_is_sbom(const char *type);
 
 /* An SBOM that is a layer of its own. One in an unsupported format, such as XML, gives a fact
  * without details under its media type. */
-enum error evidence_document(const struct evidence_layer *layer, struct refusal *refusal) MUST_USE;
+enum error evidence_document(const struct evidence_layer *layer, struct refusal *refusal);
 /* An in-toto statement without an envelope. Statements about other images are ignored. */
-enum error evidence_statement(const struct evidence_layer *layer, struct refusal *refusal) MUST_USE;
+enum error evidence_statement(const struct evidence_layer *layer, struct refusal *refusal);
 
 #endif

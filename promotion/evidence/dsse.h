@@ -10,15 +10,14 @@
 struct evidence_layer;
 struct refusal;
 
-enum error evidence_attestation(const struct evidence_layer *layer,
-                                struct refusal *refusal) MUST_USE;
+enum error evidence_attestation(const struct evidence_layer *layer, struct refusal *refusal);
 /* The same for a layer whose content was parsed. Changes the envelope as evidence_dsse() does. */
 enum error evidence_envelope(const struct evidence_layer *layer, json_t *envelope,
-                             struct refusal *refusal) MUST_USE;
+                             struct refusal *refusal);
 
 /* Verify a parsed DSSE envelope and the in-toto statement in it; adds a fact for each signer. Takes
  * the payload out of the envelope and releases the layer's content, since both may be large. */
 enum error evidence_dsse(const struct evidence_layer *layer, json_t *envelope,
-                         enum evidence_format format, struct refusal *refusal) MUST_USE;
+                         enum evidence_format format, struct refusal *refusal);
 
 #endif

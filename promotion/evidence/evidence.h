@@ -132,7 +132,7 @@ struct evidence_facts {
  * refusal, not an error. ERROR_UNSUPPORTED: the manifest holds no evidence (an image); otherwise
  * the error of fetch. */
 enum error evidence_verify(const struct evidence_source *source, const struct trust *trust,
-                           struct evidence_facts *out, struct reason *why) MUST_USE;
+                           struct evidence_facts *out, struct reason *why);
 
 /* The facts that a gate counts. NULL members match any. */
 struct evidence_filter {

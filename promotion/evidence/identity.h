@@ -15,7 +15,7 @@ struct trust;
  * signer's names, issuer, identity and run. Call signer_check_time() next. ERROR_DENIED with the
  * refusal. */
 enum error identity_find(const struct trust *trust, const char *root, X509 *certificate,
-                         struct signer *out, struct refusal *refusal) MUST_USE;
+                         struct signer *out, struct refusal *refusal);
 /* The certificate's URI, mail address or user name if it has exactly one, otherwise "": with
  * several, the signer would be ambiguous. */
 void identity_address(const X509 *certificate, char *out, size_t size);

@@ -9,6 +9,6 @@
 struct evidence_layer;
 struct refusal;
 
-enum error evidence_jws(const struct evidence_layer *layer, struct refusal *refusal) MUST_USE;
+enum error evidence_jws(const struct evidence_layer *layer, struct refusal *refusal);
 
 #endif

@@ -21,7 +21,7 @@ struct public_key {
 /* Take ownership of key, even on error, and check its kind and strength. hash: the one that the
  * trust names, or NULL. May return ERROR_INVALID. */
 enum error public_key_open(EVP_PKEY *key, const char *hash, struct public_key *out,
-                           struct reason *why) MUST_USE;
+                           struct reason *why);
 void public_key_release(struct public_key *key);
 bool public_key_verifies(const struct public_key *key, const struct signature_claim *claim);
 /* The same, but also accept the hash that matches the size of the key, such as "sha384" for P-384:

@@ -22,6 +22,6 @@ json_t *entries_of_annotations(const json_t *annotations);
  * trusted log is wrong, or about something else. */
 enum error log_verify(const struct trust *trust, const struct signature_claim *claim,
                       struct bytes certificate, uint64_t now_ms, struct proven *proven,
-                      struct refusal *refusal) MUST_USE;
+                      struct refusal *refusal);
 
 #endif

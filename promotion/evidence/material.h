@@ -14,12 +14,12 @@ struct refusal;
 /* Decode one certificate or timestamp in base64, or all that cosign keeps in annotations and a
  * bundle in its verificationMaterial. ERROR_DENIED: unreadable, or too many. */
 enum error material_add_certificate(struct verification_material *verification, const json_t *text,
-                                    struct refusal *refusal) MUST_USE;
+                                    struct refusal *refusal);
 enum error material_add_timestamp(struct verification_material *verification, const json_t *text,
-                                  struct refusal *refusal) MUST_USE;
+                                  struct refusal *refusal);
 enum error material_of_annotations(const json_t *annotations, struct verification_material *out,
-                                   struct refusal *refusal) MUST_USE;
+                                   struct refusal *refusal);
 enum error material_of_bundle(const json_t *material, struct verification_material *out,
-                              struct refusal *refusal) MUST_USE;
+                              struct refusal *refusal);
 
 #endif

@@ -12,8 +12,8 @@ struct refusal;
 enum notation_header notation_header(struct bytes name);
 /* Note that the signer marked this header as critical. ERROR_DENIED: the header is unknown. */
 enum error notation_add_critical(struct notation *notation, struct bytes name,
-                                 struct refusal *refusal) MUST_USE;
+                                 struct refusal *refusal);
 enum error evidence_notation(const struct evidence_layer *layer, const struct notation *notation,
-                             struct refusal *refusal) MUST_USE;
+                             struct refusal *refusal);
 
 #endif

@@ -14,17 +14,17 @@ struct refusal;
 
 /* json_parse_foreign() with the limits of evidence; refuses with PAYLOAD_INVALID. */
 enum error evidence_json(struct bytes text, const char *what, json_t **out,
-                         struct refusal *refusal) MUST_USE;
+                         struct refusal *refusal);
 /* The same with JSON_TOKENS_MAX values, for the parts of a signature. They have a few dozen, and
  * their trees are in memory together. */
 enum error evidence_small_json(struct bytes text, const char *what, json_t **out,
-                               struct refusal *refusal) MUST_USE;
+                               struct refusal *refusal);
 /* base64_decode() of a JSON text member into out; refuses with PAYLOAD_INVALID. */
 enum error evidence_base64(const json_t *text, const char *what, enum base64_form form,
-                           struct buffer *out, struct refusal *refusal) MUST_USE;
+                           struct buffer *out, struct refusal *refusal);
 /* The same for the text itself. */
 enum error payload_decode(struct bytes text, const char *what, enum base64_form form,
-                          struct buffer *out, struct refusal *refusal) MUST_USE;
+                          struct buffer *out, struct refusal *refusal);
 
 /* Empty the lists of files and relationships in the text of an SBOM, in place, before it is parsed:
  * they make up most of a large SBOM and are never read. If it still has too many values,

@@ -18,7 +18,7 @@ struct statement;
  * owns *list (json_decref), even after an error. Refuses statements that the signer may not make,
  * and malformed predicates of known types. */
 enum error evidence_predicate(const struct statement *statement, const struct signer *signer,
-                              json_t **list, struct refusal *refusal) MUST_USE;
+                              json_t **list, struct refusal *refusal);
 /* Write the details of the fact without what only few gates read: the whole predicate beside its
  * summary, and the files of an SBOM. Returns false if there is nothing to drop. */
 bool predicate_shorten(const struct evidence_fact *fact, struct buffer *out);

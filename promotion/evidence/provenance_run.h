@@ -15,6 +15,6 @@ struct statement;
 /* details: what evidence_predicate() has read from the statement, which gates will compare. Returns
  * OK for statements that are no SLSA provenance. ERROR_DENIED with the refusal. */
 enum error provenance_check_run(const struct statement *statement, const json_t *details,
-                                const struct signer *signer, struct refusal *refusal) MUST_USE;
+                                const struct signer *signer, struct refusal *refusal);
 
 #endif

@@ -34,13 +34,12 @@ const char *reading_kind(const char *type);
  * members "kind", "type" (of statements), "facts", "items" and "is_cut" of Attachment in
  * docs/openapi.yaml. ERROR_INVALID with a sentence, and *out is NULL. */
 enum error reading_make(struct bytes content, const struct digest *subject,
-                        const struct reading_filter *filter, json_t **out,
-                        struct reason *why) MUST_USE;
+                        const struct reading_filter *filter, json_t **out, struct reason *why);
 /* Append to out what an attachment says, without its wrapping: the predicate of a statement about
  * the subject, or else the JSON document itself. It has at most the size of the content, which is
  * overwritten. ERROR_INVALID with a sentence. */
 enum error reading_unwrap(struct bytes content, const struct digest *subject, struct buffer *out,
-                          struct reason *why) MUST_USE;
+                          struct reason *why);
 /* Like reading_make(), for a scanner's packages (SCAN_INSTALLED_MAX in scan_result.h). */
 json_t *reading_of_installed(struct bytes installed, const struct reading_filter *filter);
 

@@ -14,7 +14,7 @@ struct refusal;
 /* Read a scan report. scanner: its member that describes the scanner, or the scanner's result if
  * that was signed as it is. */
 enum error report_vulnerabilities(const json_t *predicate, const json_t *scanner, json_t *details,
-                                  struct refusal *refusal) MUST_USE;
+                                  struct refusal *refusal);
 
 /* The set of advisories (advisories.h) in the predicate of a statement, or in a scanner's own
  * report. It is empty for other values. The caller owns it. */

@@ -11,7 +11,7 @@
 struct refusal;
 
 /* Read an SBOM, SPDX 2 or CycloneDX, given as JSON or as a string that holds the JSON. */
-enum error report_sbom(const json_t *document, json_t *details, struct refusal *refusal) MUST_USE;
+enum error report_sbom(const json_t *document, json_t *details, struct refusal *refusal);
 /* True for the predicate types of SBOMs, in any version. */
 bool sbom_is_type(struct bytes predicate_type);
 /* Drop the names of plain files from the details of an SBOM. Returns false if they have none. */

@@ -27,6 +27,6 @@ void scan_blobs_split(const json_t *details, struct buffer *findings, struct buf
 
 /* Parse a blob of findings, or the details of a row that has no blobs. The caller owns *out. It may
  * have megabytes, so do not call this on an event loop. ERROR_INVALID, ERROR_TOO_LARGE. */
-enum error scan_findings_parse(struct bytes text, json_t **out) MUST_USE;
+enum error scan_findings_parse(struct bytes text, json_t **out);
 
 #endif

@@ -58,7 +58,7 @@ const json_t *scan_list_member(struct scan_list *list, const json_t *object, con
 void scan_list_refuse(struct scan_list *list, const char *what);
 
 /* Put the whole lists into the details, and release them. */
-enum error scan_list_close(struct scan_list *list, json_t *details) MUST_USE;
+enum error scan_list_close(struct scan_list *list, json_t *details);
 
 /* Make such details fit into the catalog (EVIDENCE_DETAILS_MAX). If they are too long, drop the
  * names of packages, then ids, starting with the least severe. */

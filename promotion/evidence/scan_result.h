@@ -65,7 +65,7 @@ struct scan_reduced {
 /* ERROR_DENIED: the statement is about another image. ERROR_INVALID: it is no result, or its report
  * is not that of the tool. After an error, out->details is NULL. */
 enum error scan_result_read(const json_t *statement, const struct digest *subject,
-                            struct scan_reduced *out, struct reason *why) MUST_USE;
+                            struct scan_reduced *out, struct reason *why);
 
 /* A SHA-256 that is equal for details with the same findings, whatever their order, times and
  * advisories. Rows and jobs have it as text. */
@@ -88,7 +88,7 @@ struct scan_unchanged_list {
 json_t *scan_same_statement(const struct scan_unchanged_list *same);
 /* The caller frees out->images, which is NULL after an error. ERROR_INVALID. */
 enum error scan_same_read(const json_t *statement, struct scan_unchanged_list *out,
-                          struct reason *why) MUST_USE;
+                          struct reason *why);
 
 /* --- envelopes -------------------------------------------------------------------------------- */
 
@@ -96,10 +96,10 @@ enum error scan_same_read(const json_t *statement, struct scan_unchanged_list *o
  * ERROR_TOO_LARGE. */
 enum error scan_envelope_sign(const json_t *statement,
                               const uint8_t private_key[SIGNATURE_KEY_SIZE], struct buffer *out,
-                              struct reason *why) MUST_USE;
+                              struct reason *why);
 /* The statement in an envelope; the caller's. public_key: raw. ERROR_DENIED: it was not signed with
  * that key. ERROR_INVALID, ERROR_TOO_LARGE. */
 enum error scan_envelope_open(struct bytes envelope, struct bytes public_key, json_t **out,
-                              struct reason *why) MUST_USE;
+                              struct reason *why);
 
 #endif

@@ -15,6 +15,6 @@ struct trust;
 /* If the root's instance has CT logs, check that one of them signed the first certificate of
  * the chain, which was verified. ERROR_DENIED with the refusal. */
 enum error sct_verify(const struct trust *trust, const struct authority *root,
-                      STACK_OF(X509) * chain, struct refusal *refusal) MUST_USE;
+                      STACK_OF(X509) * chain, struct refusal *refusal);
 
 #endif

@@ -18,6 +18,6 @@ bool signature_is_valid(struct bytes public_key, struct bytes message, struct by
 /* Append a public key as PEM. */
 void signature_key_pem(struct bytes public_key, struct buffer *out);
 /* Read a public key from PEM. False: the text has none, or one of another kind. */
-bool signature_key_of_pem(struct bytes pem, uint8_t out[SIGNATURE_KEY_SIZE]) MUST_USE;
+[[nodiscard]] bool signature_key_of_pem(struct bytes pem, uint8_t out[SIGNATURE_KEY_SIZE]);
 
 #endif

@@ -27,7 +27,6 @@ void proven_add_time(struct proven *proven, uint64_t at_ms);
 /* Verify the claim's timestamps and add them to proven. ERROR_DENIED with the refusal: one cannot
  * be read, is about something else, or names a trusted authority that does not vouch for it. */
 enum error timestamp_verify(const struct trust *trust, const struct signature_claim *claim,
-                            uint64_t now_ms, struct proven *proven,
-                            struct refusal *refusal) MUST_USE;
+                            uint64_t now_ms, struct proven *proven, struct refusal *refusal);
 
 #endif

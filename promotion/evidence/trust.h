@@ -57,7 +57,7 @@ extern const char *const trust_members[];
 
 /* Check the shape of the document. Pure (it reads no PEM), so apply may call it. ERROR_INVALID with
  * a sentence that begins with place. */
-enum error trust_check(const json_t *document, const char *place, struct reason *why) MUST_USE;
+enum error trust_check(const json_t *document, const char *place, struct reason *why);
 /* True if a pipeline has any of the members. */
 bool trust_is_in(const json_t *pipeline);
 /* True if a root is a trustedRoot, which needs LEVEL_7. document may be NULL. */
@@ -131,7 +131,6 @@ bool signer_is_granted(const struct signer *signer, const char *key, const char 
                        bool missing);
 /* Check the settings that keys and identities share. One revoked name refuses the signer. Names
  * whose notAfter has passed are dropped, which refuses it only if none is left. */
-enum error signer_check_time(struct signer *signer, uint64_t now_ms,
-                             struct refusal *refusal) MUST_USE;
+enum error signer_check_time(struct signer *signer, uint64_t now_ms, struct refusal *refusal);
 
 #endif

@@ -66,12 +66,12 @@ STACK_OF(X509) * authority_helpers(const struct authority *authority, X509 *cons
  * sentence: wrong shape, an unreadable PEM, a weak or unknown kind of key. The caller owns *out
  * (trust_free). A NULL document trusts nobody. */
 enum error trust_open(const json_t *document, uint64_t revision, struct trust **out,
-                      struct reason *why) MUST_USE;
+                      struct reason *why);
 void trust_free(struct trust *trust);
 /* For new documents: check that each pem holds one key, and that each validFor has a start.
  * Documents stored by old versions may break this, so trust_open() takes the first of several keys,
  * and a period without a start as empty. ERROR_INVALID with a sentence. */
-enum error trust_check_pems(const json_t *document, struct reason *why) MUST_USE;
+enum error trust_check_pems(const json_t *document, struct reason *why);
 uint64_t trust_revision(const struct trust *trust);
 /* True if the CA's instance of Sigstore has a log in this list of its trustedRoot: "tlogs" or
  * "ctlogs". One trustedRoot may join several instances, such as the public one and GitHub's, which
@@ -85,6 +85,6 @@ enum error trusted_root_refuse(const char *root, const char *code, const char *w
 /* Find the trusted signer whose key verifies the claim at this time. ERROR_DENIED with the
  * refusal. */
 enum error trust_verify(const struct trust *trust, const struct signature_claim *claim,
-                        uint64_t now_ms, struct signer *out, struct refusal *refusal) MUST_USE;
+                        uint64_t now_ms, struct signer *out, struct refusal *refusal);
 
 #endif

@@ -24,7 +24,7 @@ bool gates_may_approve(struct catalog_txn *txn, const struct promotion *promotio
  * promotion. ERROR_NOT_ELIGIBLE with a sentence. */
 enum error gates_check_approver(struct catalog_txn *txn, const struct stage *stage,
                                 const struct promotion *promotion, struct bytes actor,
-                                bool is_approval, struct reason *why) MUST_USE;
+                                bool is_approval, struct reason *why);
 
 /* Is this approval of the promotion worth giving again? It is if its account has changed, or if it
  * has used up half of its life at one of the stage's gates. */

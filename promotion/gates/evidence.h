@@ -50,7 +50,7 @@ struct evidence_rule {
  * pipeline. The gate's kind sets the level, and takes_unsigned before the call. ERROR_INVALID with
  * a sentence. */
 enum error evidence_rule_parse(const struct gate_document *document, const char *key,
-                               struct evidence_rule *out, struct reason *why) MUST_USE;
+                               struct evidence_rule *out, struct reason *why);
 
 /* One digest that the gate checks. is_wanted: the first choice of evidence_keep(). */
 struct evidence_case {

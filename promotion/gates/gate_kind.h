@@ -49,7 +49,7 @@ struct gate_document {
 
 /* Read a member of the gate as pipeline_duration() does. */
 enum error gate_duration(const struct gate_document *document, const char *key, uint64_t *ms,
-                         struct reason *why) MUST_USE;
+                         struct reason *why);
 
 struct gate_input {
     struct catalog_txn *txn;

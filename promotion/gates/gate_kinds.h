@@ -18,7 +18,7 @@ struct stage;
 /* Parse one element of "gates". within: where the gate is, such as "stage prod". pipeline: the
  * whole document. gate_release() the result after OK. */
 enum error gate_parse(const json_t *object, const char *within, const json_t *pipeline,
-                      unsigned level, struct gate *out, struct reason *why) MUST_USE;
+                      unsigned level, struct gate *out, struct reason *why);
 const char *gate_type_name(const struct gate *gate);
 /* The types from 0 on; NULL after the last. *members: those of its gates, beside the common ones.
  * Both lists end with NULL. */

@@ -17,7 +17,7 @@ struct pipeline;
  * of "deny" is no id. in_force is the stored pipeline of that name, or NULL. What it already has is
  * accepted, so that files that were applied before LEVEL_8 can be applied again. Pure. */
 enum error scan_settings_check(struct catalog_txn *txn, const struct pipeline *pipeline,
-                               const struct pipeline *in_force, struct reason *why) MUST_USE;
+                               const struct pipeline *in_force, struct reason *why);
 
 /* Append {"pipeline", "what", "because", "remedy"} to the list for each setting of the pipeline
  * that lets images pass below LEVEL_8, and no longer does from that level on. An entry of

@@ -23,8 +23,7 @@ struct promotion_item;
 
 /* Set applies_to of the gate and of its parts, and raise its level. Call it after the parse() of
  * the gate's kind. ERROR_INVALID with a sentence. */
-enum error scope_parse(const struct gate_document *document, struct gate *gate,
-                       struct reason *why) MUST_USE;
+enum error scope_parse(const struct gate_document *document, struct gate *gate, struct reason *why);
 
 /* True if a gate with this list as its "appliesTo" judges the artifact. NULL means all kinds. */
 bool scope_has_artifact(struct catalog_txn *txn, const json_t *kinds, struct bytes repository,

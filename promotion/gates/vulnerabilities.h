@@ -38,7 +38,7 @@ struct vulnerabilities_settings {
 
 /* The kind's parse(). */
 enum error vulnerabilities_parse(const struct gate_document *document, struct gate *gate,
-                                 struct reason *why) MUST_USE;
+                                 struct reason *why);
 
 /* Is the report with these details by one of the scanners? Those are patterns; NULL: any. */
 bool vulnerabilities_accepts(const json_t *scanners, const json_t *details);

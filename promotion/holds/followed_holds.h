@@ -49,8 +49,7 @@ struct hold_change {
  * malformed, and nothing was appended. ERROR_TOO_LARGE: some were left out, to leave room for this
  * site's own holds. ERROR_CONFLICT: the other site has lost a quarantine, which stays here. */
 enum error followed_holds_compare(struct catalog_txn *txn, const struct hold_follower *follower,
-                                  const json_t *answer, struct buffer *changes,
-                                  struct reason *why) MUST_USE;
+                                  const json_t *answer, struct buffer *changes, struct reason *why);
 /* The hold.put or hold.lift for a change. */
 void command_hold_change(struct buffer *out, const struct command_id *id,
                          const struct hold_follower *follower, const struct hold_change *change);

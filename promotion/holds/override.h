@@ -40,7 +40,7 @@ bool override_exempts(struct catalog_txn *txn, const struct stage *stage,
  * a sentence. */
 enum error override_check(struct catalog_txn *txn, const struct stage *stage,
                           const struct promotion *promotion, struct bytes actor,
-                          struct reason *why) MUST_USE;
+                          struct reason *why);
 
 /* gates: ids joined by commas. ttl_ms 0: as long as the stage allows. The result is a
  * promotion_result. Its status is ERROR_NOT_ELIGIBLE if the actor may not override. */

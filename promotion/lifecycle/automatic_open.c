@@ -108,11 +108,10 @@ bool automatic_is_withdrawn(struct catalog_txn *txn, const struct stage *stage,
 
         if (withdrawal_is_in_force(&withdrawal) &&
             !(i == 1 && goes_by_name && is_new_release(txn, stage, item))) {
-            (void)fail(why, ERROR_CONFLICT,
-                       "promotion %s withdrew the image from " BYTES_FMT ": to bring it back, %s",
-                       withdrawal.promotion, BYTES_ARG(repositories[i]),
-                       goes_by_name ? "release it under " HISTORY_NEW_NAME
-                                    : "use `caisson promote`");
+            reason_set(
+                why, "promotion %s withdrew the image from " BYTES_FMT ": to bring it back, %s",
+                withdrawal.promotion, BYTES_ARG(repositories[i]),
+                goes_by_name ? "release it under " HISTORY_NEW_NAME : "use `caisson promote`");
             return true;
         }
     }

@@ -27,7 +27,7 @@ struct automatic_opening {
 /* The errors are those of apply_open(). */
 enum error automatic_open(const struct command_context *context, const struct pipeline *pipeline,
                           const struct promotion_request *request,
-                          struct automatic_opening *opening, struct reason *why) MUST_USE;
+                          struct automatic_opening *opening, struct reason *why);
 
 /* Returns true, with a sentence, if the item's image is withdrawn in its source or its target. With
  * forward_only, a withdrawal in the target does not count against a new name, which has to be among

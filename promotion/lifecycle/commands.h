@@ -68,6 +68,6 @@ struct promotion_result {
 };
 
 /* Borrowed from body. ERROR_INVALID. */
-enum error promotion_result_read(struct bytes body, struct promotion_result *out) MUST_USE;
+enum error promotion_result_read(struct bytes body, struct promotion_result *out);
 
 #endif

@@ -15,14 +15,13 @@ struct promotion_request;
 struct unpacker;
 
 /* Check the grammar and the counts of a request. ERROR_INVALID with a sentence. */
-enum error promotion_request_check(const struct promotion_request *request,
-                                   struct reason *why) MUST_USE;
+enum error promotion_request_check(const struct promotion_request *request, struct reason *why);
 
 /* Plan the request and store it as an open promotion, in which the caller has filled in id, key and
  * requester. Errors change nothing. */
 enum error apply_open(const struct command_context *context, const struct pipeline *pipeline,
                       const struct promotion_request *request, struct promotion *promotion,
-                      struct reason *why) MUST_USE;
+                      struct reason *why);
 
 /* Applies promotion.create-linked (promotion/plans/linked.h). */
 void apply_promotion_create_linked(const struct command_context *context, struct unpacker *body,

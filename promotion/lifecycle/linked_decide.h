@@ -38,6 +38,6 @@ void apply_promotion_decide_linked(const struct command_context *context, struct
 
 /* Read the command's result into out, which has room for LINKED_MAX and borrows from body. There
  * is one result for each promotion, or only the first if that is a refusal. ERROR_INVALID. */
-enum error linked_results_read(struct bytes body, struct promotion_result *out, size_t *n) MUST_USE;
+enum error linked_results_read(struct bytes body, struct promotion_result *out, size_t *n);
 
 #endif

@@ -21,7 +21,7 @@ struct stage;
  * items. Do not call it for a promotion that fails the check "history". ERROR_CONFLICT with a
  * sentence: the rule is "fail", and another promotion waits. */
 enum error stage_supersede(const struct command_context *context, const struct stage *stage,
-                           const struct promotion *promotion, struct reason *why) MUST_USE;
+                           const struct promotion *promotion, struct reason *why);
 /* End an open promotion. Its text is "promotion ID", followed by why. */
 void supersede_one(const struct command_context *context, struct bytes id,
                    const struct promotion *by, const char *why);

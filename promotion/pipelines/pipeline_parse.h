@@ -12,10 +12,10 @@ struct pipeline;
  * and its default. ERROR_INVALID with a sentence that names the place; ERROR_TOO_LARGE. Release it
  * with pipeline_release(). */
 enum error pipeline_parse(struct bytes json, struct bytes expected_name, struct pipeline **out,
-                          struct reason *why) MUST_USE;
+                          struct reason *why);
 /* The same for a document that is about to be stored, by the rules of the cluster's feature level:
  * members of all versions must refuse it with the same error. */
 enum error pipeline_parse_at(unsigned level, struct bytes json, struct bytes expected_name,
-                             struct pipeline **out, struct reason *why) MUST_USE;
+                             struct pipeline **out, struct reason *why);
 
 #endif

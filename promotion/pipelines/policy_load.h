@@ -14,10 +14,10 @@ struct policy_record;
 /* Returns the record's document, parsed; pipeline_release() it. The result and the errors are those
  * of pipeline_parse() for the record's document and name, whatever the cache holds. */
 enum error policy_parse(const struct policy_record *record, struct pipeline **out,
-                        struct reason *why) MUST_USE;
+                        struct reason *why);
 /* The document in force, parsed; pipeline_release() it. ERROR_NOT_FOUND with a sentence. */
 enum error policy_load(struct catalog_txn *txn, struct bytes name, struct pipeline **out,
-                       struct reason *why) MUST_USE;
+                       struct reason *why);
 /* The stage of a repository; NULL: none. *pipeline becomes its pipeline, or NULL. It is loaded only
  * if it differs from the one there, which is released: start with NULL, and release the last. */
 const struct stage *repository_stage(struct catalog_txn *txn, struct bytes repository,
@@ -25,6 +25,6 @@ const struct stage *repository_stage(struct catalog_txn *txn, struct bytes repos
 /* Check that the pipeline may come into force. ERROR_INVALID: its repositories overlap another's,
  * a member does not know one of its gate types yet, or a gate excludes a scanner that it names. */
 enum error policy_check(struct catalog_txn *txn, const struct pipeline *pipeline,
-                        struct reason *why) MUST_USE;
+                        struct reason *why);
 
 #endif

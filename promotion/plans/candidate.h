@@ -38,7 +38,7 @@ void candidate_of(const struct pipeline *pipeline, const struct promotion *promo
 /* Make a candidate of images from any stages. candidate_release() it even after an error.
  * ERROR_INVALID: a repository belongs to no stage. */
 enum error candidate_make(const struct pipeline *pipeline, const struct candidate_item *items,
-                          size_t n, struct candidate *out, struct reason *why) MUST_USE;
+                          size_t n, struct candidate *out, struct reason *why);
 void candidate_release(struct candidate *candidate);
 /* In apply: store it unless it exists. */
 void candidate_keep(const struct command_context *context, struct bytes pipeline,
@@ -46,7 +46,7 @@ void candidate_keep(const struct command_context *context, struct bytes pipeline
 
 /* Borrowed except for its items; candidate_release() it. May return ERROR_NOT_FOUND. */
 enum error candidate_find(struct catalog_txn *txn, struct bytes pipeline, const struct digest *id,
-                          struct candidate *out) MUST_USE;
+                          struct candidate *out);
 /* The same from a value of TABLE_CANDIDATES, without the id. */
 void candidate_read(struct bytes value, struct candidate *out);
 /* The ids (struct digest) of a pipeline's candidates, in order, after this one (algorithm 0: from

@@ -85,8 +85,8 @@ void linked_explain(struct bytes stage, struct reason *why)
 {
     const struct reason cause = *why;
 
-    (void)fail(why, ERROR_INVALID, "no promotion was created, because of stage %.*s: %s",
-               BYTES_ARG(stage), cause.text);
+    reason_set(why, "no promotion was created, because of stage %.*s: %s", BYTES_ARG(stage),
+               cause.text);
 }
 
 size_t linked_count(struct bytes ids)

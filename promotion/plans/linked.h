@@ -23,8 +23,7 @@ struct linked_stages {
 /* Check that the names are valid and different, and that a request of this kind may have that many
  * stages. Returns ERROR_INVALID with a sentence. */
 enum error linked_stages_check(const struct linked_stages *stages,
-                               const struct promotion_request *request,
-                               struct reason *why) MUST_USE;
+                               const struct promotion_request *request, struct reason *why);
 
 /* The part of a request that concerns the stage with this index: the same images, with only the
  * expectations about that stage's tags. The caller frees out->expects. All else is borrowed. */
@@ -34,8 +33,7 @@ void linked_request_part(const struct pipeline *pipeline, const struct promotion
 
 /* One log entry plans all stages, so together they have the size limit of one promotion. planned:
  * any of the n_stages promotions. Returns ERROR_TOO_LARGE with a sentence. */
-enum error linked_size_check(const struct promotion *planned, size_t n_stages,
-                             struct reason *why) MUST_USE;
+enum error linked_size_check(const struct promotion *planned, size_t n_stages, struct reason *why);
 
 /* Add the stage to the reason why a request for several stages failed there. */
 void linked_explain(struct bytes stage, struct reason *why);

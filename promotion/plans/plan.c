@@ -493,13 +493,13 @@ static void explain_wrong_stage(const struct pipeline *pipeline, const struct st
             continue;
         }
         if (target->n_also_from > 0) {
-            (void)fail(why, ERROR_INVALID,
+            reason_set(why,
                        "cannot promote %.*s to stage %s of pipeline %s, which copies images from "
                        "the first stage in its from: specify the image in stage %s (%.*s)",
                        BYTES_ARG(source), target->name, pipeline->name, from->name,
                        BYTES_ARG(from->repos.text));
         } else {
-            (void)fail(why, ERROR_INVALID,
+            reason_set(why,
                        "cannot promote %.*s to stage %s of pipeline %s, which accepts images only "
                        "from stage %s (%.*s): the image must be in %s first",
                        BYTES_ARG(source), target->name, pipeline->name, from->name,

@@ -48,12 +48,12 @@ struct promotion_request {
  * errors of closure_find() and stage_tags_check(), with a sentence. */
 enum error plan_make(struct catalog_txn *txn, const struct pipeline *pipeline,
                      const struct promotion_request *request, struct promotion *out,
-                     struct reason *why) MUST_USE;
+                     struct reason *why);
 
 /* Plan a loaded promotion again: same images, tags and expectations, but the current policy and
  * closures. Changes its stages, targets and hashes. Errors as for plan_make(). */
 enum error plan_again(struct catalog_txn *txn, const struct pipeline *pipeline,
-                      struct promotion *promotion, struct reason *why) MUST_USE;
+                      struct promotion *promotion, struct reason *why);
 
 /* True if the target already has all content and attachments of this planned promotion. */
 bool plan_brings_nothing(struct catalog_txn *txn, const struct promotion *promotion);

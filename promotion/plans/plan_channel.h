@@ -19,7 +19,7 @@ struct stage;
  * has named a channel. ERROR_INVALID with a sentence: the item has no room for another tag. */
 enum error plan_channel_add(struct catalog_txn *txn, const struct stage *stage,
                             const struct promotion_request *request, struct promotion *promotion,
-                            struct reason *why) MUST_USE;
+                            struct reason *why);
 
 /* The item's tag if it has exactly one besides the stage's channel. Otherwise empty. */
 struct bytes plan_channel_only_other_tag(const struct stage *stage,

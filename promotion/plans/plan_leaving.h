@@ -17,12 +17,12 @@ struct stage;
  * or the revision does not exist. */
 enum error plan_leaving_resolve(struct catalog_txn *txn, const struct pipeline *pipeline,
                                 const struct stage *stage, const struct promotion_request *request,
-                                struct promotion *out, struct reason *why) MUST_USE;
+                                struct promotion *out, struct reason *why);
 /* For sorted items with their targets. ERROR_INVALID: the items contradict each other.
  * ERROR_CONFLICT: a repository would be left without a current release, or forward_only
  * refuses the rollback. */
 enum error plan_leaving_check(struct catalog_txn *txn, const struct stage *stage,
-                              const struct promotion *promotion, struct reason *why) MUST_USE;
+                              const struct promotion *promotion, struct reason *why);
 /* Append what the plan's hash must cover. */
 void plan_leaving_pack(struct catalog_txn *txn, const struct promotion *promotion,
                        struct buffer *out);

@@ -13,6 +13,6 @@ struct stage;
 /* For a rollback whose sorted items have their targets. ERROR_INVALID with a sentence: it would
  * bring an image, a tag or a release that the stage did not have. */
 enum error plan_restoring_check(struct catalog_txn *txn, const struct stage *stage,
-                                const struct promotion *rollback, struct reason *why) MUST_USE;
+                                const struct promotion *rollback, struct reason *why);
 
 #endif

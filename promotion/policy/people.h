@@ -23,7 +23,7 @@ struct people_rule {
 /* Read the rule's members of object; min defaults to 1. groups: the pipeline's, may be NULL.
  * ERROR_INVALID with a sentence that begins with place. */
 enum error people_parse(const json_t *object, const char *place, const json_t *groups,
-                        struct people_rule *out, struct reason *why) MUST_USE;
+                        struct people_rule *out, struct reason *why);
 bool approvers_include(struct catalog_txn *txn, const struct people_rule *rule, struct bytes actor);
 /* True if the rule does not include the actor, although it names a group of the pipeline and the
  * actor is in a cluster group with the same name. */

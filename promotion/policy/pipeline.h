@@ -118,12 +118,12 @@ struct pipeline *pipeline_new(json_t *document, size_t n_stages);
 /* Like document_duration(), for a field of a pipeline. Weeks are accepted from LEVEL_7
  * on. */
 enum error pipeline_duration(unsigned level, const json_t *object, const char *place,
-                             const char *key, uint64_t *ms, struct reason *why) MUST_USE;
+                             const char *key, uint64_t *ms, struct reason *why);
 
 /* Checks that the keys of a new document are readable and that its denied licenses can match.
  * Otherwise returns ERROR_INVALID. pipeline_parse() does not check this, because it runs in
  * apply and also reads old documents. */
-enum error pipeline_check_keys(const struct pipeline *pipeline, struct reason *why) MUST_USE;
+enum error pipeline_check_keys(const struct pipeline *pipeline, struct reason *why);
 /* Free the gate's members, but not the gate itself. */
 void gate_release(struct gate *gate);
 /* Gives up one reference, and frees the pipeline with the last one. Accepts NULL. */
@@ -140,7 +140,7 @@ const struct stage *pipeline_stage(const struct pipeline *pipeline, struct bytes
 /* Returns ERROR_INVALID if the repository for the stage's receipts belongs to a stage of the
  * pipeline, or holds the receipts of another stage. */
 enum error pipeline_check_receipts(const struct pipeline *pipeline, const struct stage *stage,
-                                   struct reason *why) MUST_USE;
+                                   struct reason *why);
 
 /* Writes the names of the stages as "a, b, c", for messages. */
 void pipeline_stage_names(const struct pipeline *pipeline, char *text, size_t size);

@@ -22,17 +22,16 @@ struct policy_record {
 };
 
 /* The document in force, borrowed from the transaction. May return ERROR_NOT_FOUND. */
-enum error policy_find(struct catalog_txn *txn, struct bytes name,
-                       struct policy_record *out) MUST_USE;
+enum error policy_find(struct catalog_txn *txn, struct bytes name, struct policy_record *out);
 /* The document in force or an earlier one, by its number. May return ERROR_NOT_FOUND. */
 enum error policy_find_number(struct catalog_txn *txn, struct bytes name, uint64_t number,
-                              struct policy_record *out) MUST_USE;
+                              struct policy_record *out);
 /* The document that decided whom the pipeline trusted when a result was given: that of the
  * result's own pipeline, if it had one, at the stamp. If the pipeline was made later, this is its
  * first document. scope may be NULL. May return ERROR_NOT_FOUND. */
 enum error policy_find_for_result(struct catalog_txn *txn, struct bytes pipeline,
                                   const struct result_scope *scope, uint64_t stamp_ms,
-                                  struct policy_record *out) MUST_USE;
+                                  struct policy_record *out);
 /* The documents in force, by name. Borrowed from the transaction. */
 #define POLICY_FOR_EACH(policy, txn)                                                               \
     RECORD_FOR_EACH (policy, table_cursor_under(txn, TABLE_PIPELINES, BYTES_LITERAL("p\0")),       \

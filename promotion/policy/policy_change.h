@@ -40,7 +40,7 @@ struct policy_change {
 /* Find the waiting change. ERROR_NOT_FOUND: there is none, or it is void or has expired at now_ms.
  * Borrowed. */
 enum error policy_change_find(struct catalog_txn *txn, struct bytes name, uint64_t now_ms,
-                              struct policy_change *out) MUST_USE;
+                              struct policy_change *out);
 /* The time of day at which it expires. */
 uint64_t policy_change_end(struct catalog_txn *txn, const struct policy_change *change);
 /* Was the author removed or disabled since the proposal, or has lost a right that it took? Then
@@ -67,7 +67,7 @@ void policy_change_put(struct catalog_txn *txn, const struct table_key *key,
 /* Parse a document's "changes": {"group" or "users", "min", "expire": default "168h"}; object may
  * be NULL. ERROR_INVALID with a sentence. */
 enum error policy_changes_parse(const json_t *object, const json_t *groups, struct pipeline *out,
-                                struct reason *why) MUST_USE;
+                                struct reason *why);
 
 /* Result of pipeline.put and pipeline.decide, and of any pending change that waits. */
 struct policy_result {
@@ -78,7 +78,7 @@ struct policy_result {
                   1]; /* The one that a pending change waits for; otherwise empty. */
 };
 void policy_result_write(struct buffer *out, const struct policy_result *result);
-enum error policy_result_read(struct bytes body, struct policy_result *out) MUST_USE;
+enum error policy_result_read(struct bytes body, struct policy_result *out);
 /* True if the result of any command says that it only waits for a vote. */
 bool policy_result_waits(struct bytes body, struct policy_result *out);
 

@@ -19,7 +19,7 @@ struct repository_pattern {
 
 /* ERROR_INVALID with a sentence. */
 enum error repository_pattern_parse(struct bytes text, struct repository_pattern *out,
-                                    struct reason *why) MUST_USE;
+                                    struct reason *why);
 /* True if name matches the pattern. *capture becomes the text that the wildcard matches (borrowed
  * from name). */
 bool repository_pattern_match(const struct repository_pattern *pattern, struct bytes name,
@@ -28,7 +28,7 @@ bool repository_pattern_match(const struct repository_pattern *pattern, struct b
  * match source; ERROR_INVALID: the result is not a valid repository name. */
 enum error repository_pattern_map(const struct repository_pattern *source,
                                   const struct repository_pattern *target, struct bytes name,
-                                  struct buffer *out, struct reason *why) MUST_USE;
+                                  struct buffer *out, struct reason *why);
 /* True if some name matches both. */
 bool repository_pattern_overlap(const struct repository_pattern *a,
                                 const struct repository_pattern *b);

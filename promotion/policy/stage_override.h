@@ -14,6 +14,6 @@ struct stage;
  * "1h", "freezes": from LEVEL_8 on}. object may be NULL: no overrides. ERROR_INVALID with a
  * sentence. */
 enum error stage_override_parse(const json_t *object, const json_t *groups, unsigned level,
-                                struct stage *out, struct reason *why) MUST_USE;
+                                struct stage *out, struct reason *why);
 
 #endif

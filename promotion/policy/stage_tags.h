@@ -35,13 +35,12 @@ struct promotion_item;
 struct stage;
 
 /* Parse "tags" and "supersede" of a stage; either may be NULL. ERROR_INVALID with a sentence. */
-enum error stage_tags_parse(const json_t *tags, struct stage *out, struct reason *why) MUST_USE;
-enum error stage_supersede_parse(const json_t *value, struct stage *out,
-                                 struct reason *why) MUST_USE;
+enum error stage_tags_parse(const json_t *tags, struct stage *out, struct reason *why);
+enum error stage_supersede_parse(const json_t *value, struct stage *out, struct reason *why);
 
 /* The same for "channel". Call it after stage_tags_parse(). */
 enum error stage_channel_parse(const json_t *value, unsigned level, struct stage *out,
-                               struct reason *why) MUST_USE;
+                               struct reason *why);
 
 /* Does no promotion to the stage close that of a later release? */
 bool stage_keeps_order(const struct stage *stage);
@@ -61,13 +60,13 @@ bool pipeline_tag_is_version(struct catalog_txn *txn, const struct pipeline *pip
  * ERROR_CONFLICT ("VERSION_TAKEN") if a version has ever named another image; with a sentence. */
 enum error stage_tags_check(struct catalog_txn *txn, const struct stage *stage,
                             const struct promotion *promotion, const char **code,
-                            struct reason *why) MUST_USE;
+                            struct reason *why);
 
 /* The same for one tag. The item needs only its target and its root. If it has a source, a short
  * tag passes because of the image's version there, which the promotion must then set too. */
 enum error stage_tag_check(struct catalog_txn *txn, const struct stage *stage,
                            const struct promotion_item *item, struct bytes tag, const char **code,
-                           struct reason *why) MUST_USE;
+                           struct reason *why);
 
 /* Like stage_tag_check(), before an automatic promotion with n_tags tags is opened. If a part of an
  * index has taken its version, the part's promotion looks like a success. So if that is the only
@@ -76,6 +75,6 @@ enum error stage_tag_check(struct catalog_txn *txn, const struct stage *stage,
  */
 enum error stage_tag_check_automatic(struct catalog_txn *txn, const struct stage *stage,
                                      const struct promotion_item *item, struct bytes tag,
-                                     size_t n_tags, const char **code, struct reason *why) MUST_USE;
+                                     size_t n_tags, const char **code, struct reason *why);
 
 #endif

@@ -44,7 +44,7 @@ uint64_t stage_receipts_count_outdated(struct catalog_txn *txn);
 
 /* ERROR_INVALID: a stage would take over a repository that has tags. */
 enum error stage_receipts_check(struct catalog_txn *txn, const struct pipeline *pipeline,
-                                struct reason *why) MUST_USE;
+                                struct reason *why);
 /* The document comes into force; NULL: the pipeline is deleted. */
 void stage_receipts_configure(const struct command_context *context, struct bytes name,
                               const struct pipeline *pipeline);

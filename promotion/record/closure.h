@@ -68,7 +68,7 @@ struct closure {
  * the closure is not in the repository (the sentence names it). ERROR_TOO_LARGE: it exceeds the
  * limits. Release with closure_release() only after OK. */
 enum error closure_find(struct catalog_txn *txn, struct bytes repository, const struct digest *root,
-                        struct closure *out, struct reason *why) MUST_USE;
+                        struct closure *out, struct reason *why);
 void closure_release(struct closure *closure);
 
 /* Gates check only the images that the root names. Everything else in the closure must be evidence,
@@ -77,6 +77,6 @@ void closure_release(struct closure *closure);
  * added to *n_visits, unless that is NULL. ERROR_TOO_LARGE: as for image_check_depth(). */
 enum error closure_check_images(struct catalog_txn *txn, struct bytes source, struct bytes target,
                                 const struct digest *root, const struct closure *closure,
-                                size_t *n_visits, struct reason *why) MUST_USE;
+                                size_t *n_visits, struct reason *why);
 
 #endif

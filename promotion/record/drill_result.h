@@ -37,7 +37,7 @@ struct drill_record {
 };
 
 /* ERROR_NOT_FOUND. Bytes are borrowed from the transaction. */
-enum error drill_find(struct catalog_txn *txn, struct bytes id, struct drill_record *out) MUST_USE;
+enum error drill_find(struct catalog_txn *txn, struct bytes id, struct drill_record *out);
 /* Oldest first. */
 #define DRILL_FOR_EACH(drill, txn)                                                                 \
     RECORD_FOR_EACH (drill, table_cursor_under(txn, TABLE_DRILLS, BYTES_LITERAL("r\0")),           \
@@ -54,7 +54,6 @@ void command_drill_result(struct buffer *out, const struct command_id *id, struc
 
 /* Read the measurements from a document. ERROR_INVALID names the missing part. facts borrow from
  * document. */
-enum error drill_facts_read(const json_t *document, struct drill_record *out,
-                            struct reason *why) MUST_USE;
+enum error drill_facts_read(const json_t *document, struct drill_record *out, struct reason *why);
 
 #endif

@@ -26,7 +26,7 @@ struct evidence_finding {
 /* ERROR_NOT_FOUND: it was not verified with these keys, or too long ago, or by an older verifier
  * than another member has since used. Borrowed from the transaction. */
 enum error finding_find(struct catalog_txn *txn, const struct finding_place *place, uint64_t now_ms,
-                        struct evidence_finding *out) MUST_USE;
+                        struct evidence_finding *out);
 
 /* The valid records about the subject under these keys, even if their evidence is no longer
  * attached. Borrowed from the transaction. */
@@ -46,7 +46,7 @@ void finding_visit(struct catalog_txn *txn, const struct digest *subject, uint64
  * again, in another envelope or after a deletion, does not make it newer. May return
  * ERROR_NOT_FOUND. */
 enum error finding_statement_time(struct catalog_txn *txn, const struct digest *statement,
-                                  uint64_t *time_ms) MUST_USE;
+                                  uint64_t *time_ms);
 
 /* The number that facts carry for a revision of the keys. */
 uint64_t finding_trust_number(const struct digest *trust);
@@ -58,6 +58,6 @@ uint64_t finding_newest_verifier(struct catalog_txn *txn);
 /* In apply: store a finding, replacing an earlier one, and delete some that are too old.
  * ERROR_TOO_LARGE: there are too many about the subject. */
 enum error finding_save(const struct command_context *context, const struct finding_place *place,
-                        const struct evidence_finding *finding, struct reason *why) MUST_USE;
+                        const struct evidence_finding *finding, struct reason *why);
 
 #endif

@@ -20,7 +20,7 @@ struct digest;
  * linked_id(). From LEVEL_10 on, it has one id for each stage of the request. May return
  * ERROR_NOT_FOUND. */
 enum error idempotency_find(struct catalog_txn *txn, struct bytes actor, struct bytes key,
-                            struct bytes *ids, struct digest *request_hash) MUST_USE;
+                            struct bytes *ids, struct digest *request_hash);
 /* In apply, for a key that idempotency_find() does not find: store it with the entry's index, and
  * delete the oldest keys over the limit. */
 void idempotency_save(struct catalog_txn *txn, struct bytes actor, struct bytes key, uint64_t index,

@@ -51,8 +51,8 @@ bool image_walk_present(struct catalog_txn *txn, struct bytes repository, const 
 /* For questions of the form "does any manifest ...?": visit each one that the repository has, once,
  * with only digest and record set. Returns false if the walk stopped short, so that the answer is
  * unknown. Below LEVEL_8 it visits what image_walk() does, and returns true. */
-bool image_search(struct catalog_txn *txn, struct bytes repository, const struct digest *root,
-                  image_visit visit, void *data) MUST_USE;
+[[nodiscard]] bool image_search(struct catalog_txn *txn, struct bytes repository,
+                                const struct digest *root, image_visit visit, void *data);
 
 /* True for a manifest of BuildKit's attestations, which an index lists like images. */
 bool image_is_attestation(const struct image_manifest *manifest);

@@ -191,14 +191,13 @@ void promotion_init(struct promotion *promotion, size_t n_items);
 void promotion_destroy(struct promotion *promotion);
 
 /* A copy of the record, valid after the transaction. May return ERROR_NOT_FOUND. */
-enum error promotion_load(struct catalog_txn *txn, struct bytes id, struct promotion *out) MUST_USE;
+enum error promotion_load(struct catalog_txn *txn, struct bytes id, struct promotion *out);
 /* Does the promotion exist, and lead to this stage of this pipeline? This reads only the start of
  * the record and copies nothing, so a walk over many promotions can skip the others cheaply. */
 bool promotion_leads_to(struct catalog_txn *txn, struct bytes id, struct bytes pipeline,
                         struct bytes stage);
 /* Reads only the kind of a promotion, and copies nothing. May return ERROR_NOT_FOUND. */
-enum error promotion_read_kind(struct catalog_txn *txn, struct bytes id,
-                               enum promotion_kind *out) MUST_USE;
+enum error promotion_read_kind(struct catalog_txn *txn, struct bytes id, enum promotion_kind *out);
 /* Store the record and update the list of open promotions. In apply. */
 void promotion_save(struct catalog_txn *txn, const struct promotion *promotion);
 /* Delete a promotion that has ended, and its revision. In apply. */

@@ -46,7 +46,7 @@ struct proof_statement {
 };
 
 /* Bytes are borrowed from the transaction. ERROR_NOT_FOUND. */
-enum error proof_find(struct catalog_txn *txn, struct bytes id, struct proof *out) MUST_USE;
+enum error proof_find(struct catalog_txn *txn, struct bytes id, struct proof *out);
 /* Oldest first. */
 #define PROOF_FOR_EACH(proof, txn)                                                                 \
     RECORD_FOR_EACH (proof, table_cursor_under(txn, TABLE_PROOFS, BYTES_LITERAL("a\0")), proof_next)

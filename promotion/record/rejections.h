@@ -19,7 +19,7 @@ void rejections_delete(struct catalog_txn *txn, const struct promotion *promotio
 
 /* Release *out with promotion_destroy(). ERROR_NOT_FOUND: there is none. */
 enum error rejection_load(struct catalog_txn *txn, struct bytes target, const struct digest *digest,
-                          struct promotion *out) MUST_USE;
+                          struct promotion *out);
 /* The person who rejected the promotion, borrowed from it. Their comment is its text. */
 struct bytes rejection_actor(const struct promotion *promotion);
 

@@ -21,7 +21,7 @@ uint64_t promotion_stage_advance(struct catalog_txn *txn, const struct promotion
 /* The id of the promotion that gave the stage this revision, borrowed. May return
  * ERROR_NOT_FOUND. */
 enum error promotion_of_revision(struct catalog_txn *txn, struct bytes pipeline, struct bytes stage,
-                                 uint64_t revision, struct bytes *id) MUST_USE;
+                                 uint64_t revision, struct bytes *id);
 /* The highest revision below this one that was not cut; 0: there is none. */
 uint64_t promotion_revision_before(struct catalog_txn *txn, struct bytes pipeline,
                                    struct bytes stage, uint64_t before);
@@ -43,7 +43,7 @@ void revisions_assign(struct catalog_txn *txn, struct bytes pipeline, struct byt
 /* Finds the id of the revision that follows a committed promotion in its series. It is borrowed
  * from the transaction. Returns ERROR_NOT_FOUND if that revision was cut or does not exist yet. */
 enum error revisions_find_next(struct catalog_txn *txn, const struct promotion *promotion,
-                               struct bytes *id) MUST_USE;
+                               struct bytes *id);
 /* Returns true if the committed promotion is the newest of its series. */
 bool revisions_end_with(struct catalog_txn *txn, const struct promotion *promotion);
 /* In apply: delete the revision of a committed promotion. */

@@ -49,7 +49,7 @@ bool scan_id_is_plausible(struct bytes text);
 /* Spaces around the texts do not count. ERROR_INVALID with a sentence: a text is too long or can
  * match nothing, or both are empty. */
 enum error scan_query_read(struct bytes id, struct bytes package, struct scan_query *out,
-                           struct reason *why) MUST_USE;
+                           struct reason *why);
 
 /* The part of the query's package that every match has in its name: with is_part, in any letter
  * case. Borrowed. */

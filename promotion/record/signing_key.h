@@ -28,7 +28,7 @@ struct former_signing_key {
 };
 
 /* Finds the current key. Returns ERROR_NOT_FOUND if there is none yet. */
-enum error signing_key_find(struct catalog_txn *txn, struct signing_key *out) MUST_USE;
+enum error signing_key_find(struct catalog_txn *txn, struct signing_key *out);
 /* Returns the public key that the next rotation will use, or nothing if none is prepared. */
 struct bytes signing_key_next(struct catalog_txn *txn);
 /* Returns the stamp of the last rotation, or 0 if the cluster still has its first key. */

@@ -30,7 +30,7 @@ struct webhook_answer {
 
 /* ERROR_NOT_FOUND: the webhook was not asked about any plan of the promotion. Borrowed. */
 enum error webhook_find(struct catalog_txn *txn, struct bytes promotion, const char *gate,
-                        struct webhook_answer *out) MUST_USE;
+                        struct webhook_answer *out);
 /* In apply: store the answer, replacing an earlier one. */
 void webhook_save(struct catalog_txn *txn, struct bytes promotion, struct bytes gate,
                   const struct webhook_answer *answer);

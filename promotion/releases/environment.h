@@ -30,7 +30,7 @@ bool environment_has_reached(const struct environment_instant *instant, uint64_t
  * ERROR_NOT_FOUND with a sentence. */
 enum error environment_of_revision(struct catalog_txn *txn, const struct pipeline *pipeline,
                                    const struct stage *stage, uint64_t revision,
-                                   struct environment_instant *out, struct reason *why) MUST_USE;
+                                   struct environment_instant *out, struct reason *why);
 
 #define ENVIRONMENT_REVISION_UNKNOWN UINT64_MAX /* The promotions of that time were cut. */
 /* The revision of the stage at that instant; 0 if nothing had been promoted to it. */
@@ -47,7 +47,7 @@ struct environment_part {
 /* ERROR_NOT_FOUND with a sentence: tags that the part had at its instant may have been cut from
  * the history. Those whose images are still there never are. */
 enum error environment_check_kept(struct catalog_txn *txn, const struct environment_part *part,
-                                  struct reason *why) MUST_USE;
+                                  struct reason *why);
 
 /* The part's first repository after last (empty: of all) that has ever had a tag. Borrowed from the
  * transaction or the part; empty: there is none. */

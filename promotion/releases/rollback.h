@@ -36,13 +36,13 @@ typedef void (*rollback_visit)(void *data, const struct digest *digest, bool is_
 enum error rollback_find_releases(struct catalog_txn *txn, const struct stage *stage,
                                   struct bytes repository,
                                   const struct environment_instant *instant, rollback_visit visit,
-                                  void *data, struct reason *why) MUST_USE;
+                                  void *data, struct reason *why);
 /* The same for the rollback of one current release, which leaves other releases as they are.
  * is_retag: as in struct rollback_choice. */
 enum error rollback_find_replaced(struct catalog_txn *txn, const struct stage *stage,
                                   struct bytes repository,
                                   const struct environment_instant *instant,
                                   const struct digest *bad, bool is_retag, rollback_visit visit,
-                                  void *data, struct reason *why) MUST_USE;
+                                  void *data, struct reason *why);
 
 #endif

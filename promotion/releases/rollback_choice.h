@@ -46,7 +46,7 @@ struct rollback_choice {
 /* ERROR_INVALID: the digest fits several releases, or an image that is none. ERROR_NOT_FOUND: the
  * revision was cut from the history. Both come with a sentence. */
 enum error rollback_choose(struct catalog_txn *txn, const struct rollback_wish *wish,
-                           struct rollback_choice *out, struct reason *why) MUST_USE;
+                           struct rollback_choice *out, struct reason *why);
 /* False if the repository is known to have had only one change. This reads few records. */
 bool rollback_may_be_possible(struct catalog_txn *txn, struct bytes repository);
 

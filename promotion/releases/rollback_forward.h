@@ -21,6 +21,6 @@ uint64_t rollback_undone_restore_ms(struct catalog_txn *txn, struct bytes reposi
  * rollback or withdrawal, and its user has not chosen the revision. Or the same user has made this
  * rollback before, with the same reason. */
 enum error rollback_check_forward(struct catalog_txn *txn, const struct stage *stage,
-                                  const struct promotion *rollback, struct reason *why) MUST_USE;
+                                  const struct promotion *rollback, struct reason *why);
 
 #endif

@@ -170,16 +170,15 @@ static void note_change(struct search *search, const struct digest *digest)
     }
     search->has_changed = search->is_explained = true;
     if (find_new_withdrawal(search->txn, search->rollback, &item, &withdrawal)) {
-        (void)fail(search->why, ERROR_CONFLICT, "promotion %s has withdrawn %s from " BYTES_FMT,
+        reason_set(search->why, "promotion %s has withdrawn %s from " BYTES_FMT,
                    withdrawal.promotion, name_of(search, digest).name, BYTES_ARG(item.target));
     } else if (fix != NULL && digest->algorithm != 0 && !digest_equal(&fix->digest, digest)) {
-        (void)fail(search->why, ERROR_CONFLICT, "%s has replaced %s in " BYTES_FMT,
+        reason_set(search->why, "%s has replaced %s in " BYTES_FMT,
                    name_of(search, &fix->digest).name, name_of(search, digest).name,
                    BYTES_ARG(item.target));
     } else {
         search->is_explained = false;
-        (void)fail(search->why, ERROR_CONFLICT,
-                   "what it would undo in " BYTES_FMT " has been changed or undone",
+        reason_set(search->why, "what it would undo in " BYTES_FMT " has been changed or undone",
                    BYTES_ARG(item.target));
     }
 }
@@ -536,8 +535,7 @@ enum rollback_rest rollback_rest_find(struct catalog_txn *txn, const struct stag
         }
     }
     if (rest == ROLLBACK_REST_ALL) {
-        (void)fail(why, ERROR_CONFLICT,
-                   "an image that this rollback withdraws has received another tag");
+        reason_set(why, "an image that this rollback withdraws has received another tag");
     }
     return ROLLBACK_REST_CHANGED;
 }

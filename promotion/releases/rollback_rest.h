@@ -31,7 +31,7 @@ enum rollback_rest rollback_rest_find(struct catalog_txn *txn, const struct stag
 /* ERROR_CONFLICT with a clause: after a withdrawal since its request, the rollback would bring back
  * the withdrawn release, or leave a repository without a current one. */
 enum error rollback_rest_check(struct catalog_txn *txn, const struct stage *stage,
-                               const struct promotion *rollback, struct reason *why) MUST_USE;
+                               const struct promotion *rollback, struct reason *why);
 
 /* Has a release entered since the request that would have succeeded this restored image, if the
  * rollback had committed at once? */

@@ -45,6 +45,6 @@ struct retention_batch {
 void command_retention_batch(struct buffer *out, const struct command_id *id, struct bytes actor,
                              const struct retention_batch *batch);
 /* The number of tags that the entry removed. */
-enum error retention_result_read(struct bytes body, uint64_t *removed) MUST_USE;
+enum error retention_result_read(struct bytes body, uint64_t *removed);
 
 #endif

@@ -17,8 +17,8 @@ struct stage;
 
 /* Adds the images to out. The repository must belong to the stage. Returns false if the search
  * stopped at its limit in a stage that is known to use charts, so that any image may be needed. */
-bool declared_images_find(struct catalog_txn *txn, const struct pipeline *pipeline,
-                          const struct stage *stage, struct bytes repository,
-                          struct digest_set *out) MUST_USE;
+[[nodiscard]] bool declared_images_find(struct catalog_txn *txn, const struct pipeline *pipeline,
+                                        const struct stage *stage, struct bytes repository,
+                                        struct digest_set *out);
 
 #endif

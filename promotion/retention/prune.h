@@ -41,6 +41,6 @@ enum prune_search prune_search(struct catalog_txn *txn, uint64_t by_ms, struct p
 void command_history_prune(struct buffer *out, const struct command_id *id, struct bytes actor,
                            uint64_t by_ms, const struct prune_place *place);
 /* From the body of its result: the number of records that went. */
-enum error prune_result_read(struct bytes body, uint64_t *n_pruned) MUST_USE;
+enum error prune_result_read(struct bytes body, uint64_t *n_pruned);
 
 #endif

@@ -88,6 +88,6 @@ struct retention_reason {
 };
 /* ERROR_MANIFEST_UNKNOWN and the like, as catalog_tag(). */
 enum error retention_explain(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
-                             uint64_t now_ms, struct retention_reason *out) MUST_USE;
+                             uint64_t now_ms, struct retention_reason *out);
 
 #endif

@@ -22,6 +22,6 @@ struct commit_mark {
 void commit_mark_read(const char *directory, struct commit_mark *out);
 /* Overwrites the file in place. Blocking. */
 enum error commit_mark_write(const char *directory, const struct commit_mark *mark,
-                             struct reason *why) MUST_USE;
+                             struct reason *why);
 
 #endif

@@ -20,6 +20,6 @@ struct log_beginning {
 
 /* The directory must not have a log yet. ERROR_FULL, ERROR_IO. */
 enum error log_create(const char *directory, const struct log_beginning *beginning,
-                      struct reason *why) MUST_USE;
+                      struct reason *why);
 
 #endif

@@ -40,12 +40,12 @@ struct log_loaded {
 
 /* ERROR_NOT_FOUND: no segment there. ERROR_CORRUPT, ERROR_FOREIGN, ERROR_IO. */
 enum error log_load(const char *directory, const char *cluster, uint64_t member,
-                    struct log_loaded *out, struct reason *why) MUST_USE;
+                    struct log_loaded *out, struct reason *why);
 /* For a log that log_load() has refused. Load only the segments from the one with this index on,
  * which must be that of an intact snapshot, and delete the earlier ones. Returns false, and deletes
  * none of them, unless the later segments are intact. */
-bool log_load_from(const char *directory, const char *cluster, uint64_t member, uint64_t index,
-                   struct log_loaded *out) MUST_USE;
+[[nodiscard]] bool log_load_from(const char *directory, const char *cluster, uint64_t member,
+                                 uint64_t index, struct log_loaded *out);
 
 /* The readable part of a log that will not be continued. */
 struct log_salvaged {
@@ -59,7 +59,7 @@ struct log_salvaged {
  * behind further damage may continue from there. ERROR_NOT_FOUND: no segment there. ERROR_FOREIGN,
  * ERROR_UNSUPPORTED. Release out->loaded either way. */
 enum error log_salvage(const char *directory, const char *cluster, uint64_t member, uint64_t from,
-                       struct log_salvaged *out, struct reason *why) MUST_USE;
+                       struct log_salvaged *out, struct reason *why);
 /* Free the entries and the list and close the file, except those that were taken (NULL, -1). */
 void log_loaded_release(struct log_loaded *loaded);
 

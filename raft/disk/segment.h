@@ -105,7 +105,7 @@ bool batch_add(struct batch *batch, uint16_t type, uint64_t index, uint64_t term
 void batch_close(struct batch *batch, struct log_position *position);
 /* Write a closed batch into body and slot of the segment's file. Not synced. */
 enum error batch_write(const struct batch *batch, int fd, const struct segment_header *segment,
-                       struct reason *why) MUST_USE;
+                       struct reason *why);
 /* CRC of the batch at the start of batch; the caller has checked its length. */
 uint32_t batch_crc(struct bytes batch, uint64_t nonce);
 uint32_t slot_crc(const uint8_t *slot);

@@ -35,7 +35,7 @@ struct record {
 
 /* Read the file and check its header. ERROR_CORRUPT, ERROR_IO. */
 enum error segment_image_read(const char *directory, const char *name, struct segment_image *out,
-                              struct reason *why) MUST_USE;
+                              struct reason *why);
 void segment_image_release(struct segment_image *image);
 /* The batch at position, repaired from its slot if the copy in the body is bad. Moves position past
  * it, except next_index, which the caller sets. False: no intact batch here. */
@@ -44,11 +44,11 @@ bool segment_image_next(struct segment_image *image, struct log_position *positi
 /* Judge why the walk stopped at position without a seal. OK: this is the end of the log (the next
  * batch was never complete). ERROR_CORRUPT: the slots contradict that. */
 enum error segment_image_judge(const struct segment_image *image,
-                               const struct log_position *position, struct reason *why) MUST_USE;
+                               const struct log_position *position, struct reason *why);
 /* Write and sync the repaired batches, and the last batch (may be NULL) to body and slot even if it
  * is intact: after a failed sync it may be only in the page cache. */
 enum error segment_image_write_back(const struct segment_image *image, int fd,
-                                    const struct batch_view *last, struct reason *why) MUST_USE;
+                                    const struct batch_view *last, struct reason *why);
 /* Take the next record off a batch; false when its frame is wrong. */
 bool batch_view_record(struct batch_view *batch, struct record *out);
 

@@ -37,8 +37,7 @@ void segment_preparer_start(struct segment_preparer *preparer, const char *direc
 /* Wait for the prepared segment and take it; the preparer begins the next one at once. ERROR_BUSY,
  * about every second: the disk is full; remove unneeded segments and call again. ERROR_FULL: the
  * same, after segment_preparer_give_up(). */
-enum error segment_preparer_take(struct segment_preparer *preparer, uint64_t number,
-                                 int *fd) MUST_USE;
+enum error segment_preparer_take(struct segment_preparer *preparer, uint64_t number, int *fd);
 /* Remove the segments below end, oldest first. first: the oldest existing one. */
 void segment_preparer_remove(struct segment_preparer *preparer, uint64_t first, uint64_t end);
 /* Stop waiting for a segment on a full disk: the log is about to stop. */

@@ -115,13 +115,14 @@ static enum error write_behind(struct snapshot_writer *writer, struct reason *wh
     return OK;
 }
 
-static enum error emit(struct snapshot_writer *writer, struct bytes bytes)
+/* The first failure stays in the writer, and later writes do nothing. */
+static void emit(struct snapshot_writer *writer, struct bytes bytes)
 {
     struct reason why;
     enum error error;
 
     if (writer->error != OK) {
-        return writer->error;
+        return;
     }
     error = durable_write_at(writer->fd, bytes, writer->file_size, &why);
     writer->file_size += bytes.size;
@@ -132,7 +133,6 @@ static enum error emit(struct snapshot_writer *writer, struct bytes bytes)
         writer->error = error;
         writer->why = why;
     }
-    return error;
 }
 
 static void write_header(struct snapshot_writer *writer, const char *cluster,

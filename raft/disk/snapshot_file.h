@@ -36,14 +36,13 @@ void snapshot_about_release(struct snapshot_about *about);
 /* Fill buf with a raft_malloc'd token for (index, term). */
 void snapshot_token_make(uint64_t index, uint64_t term, struct raft_buffer *buf);
 /* ERROR_INVALID if buf is not a token. */
-enum error snapshot_token_parse(const struct raft_buffer *buf, uint64_t *index,
-                                uint64_t *term) MUST_USE;
+enum error snapshot_token_parse(const struct raft_buffer *buf, uint64_t *index, uint64_t *term);
 
 /* Decode a configuration as raft_configuration_encode() writes it (the library does not export its
  * decoder): every length is checked. out is initialised; raft_configuration_close() it when OK.
  * ERROR_CORRUPT. */
 enum error configuration_decode(struct bytes encoded, struct raft_configuration *out,
-                                struct reason *why) MUST_USE;
+                                struct reason *why);
 
 /* --- writing --------------------------------------------------------------------------------- */
 
@@ -61,13 +60,13 @@ struct snapshot_writer {
 /* Create path (0600, must not exist) and write the header. */
 enum error snapshot_writer_open(struct snapshot_writer *writer, const char *path,
                                 const char *cluster, const struct snapshot_about *about,
-                                struct reason *why) MUST_USE;
+                                struct reason *why);
 /* The sink of struct machine: sink_data is the writer. The first failure sticks. */
 enum error snapshot_writer_sink(void *writer, struct bytes piece);
 /* Trailer, fdatasync, close. After any error the caller removes the file. Always ends the writer.
  */
 enum error snapshot_writer_finish(struct snapshot_writer *writer, uint64_t *content_size,
-                                  uint64_t *file_size, struct reason *why) MUST_USE;
+                                  uint64_t *file_size, struct reason *why);
 /* Give up: close without a trailer. */
 void snapshot_writer_abort(struct snapshot_writer *writer);
 

@@ -208,8 +208,7 @@ static void add_consequence(struct reason *why)
     if (why != NULL) {
         const struct reason damage = *why;
 
-        (void)fail(why, ERROR_CORRUPT,
-                   "%s; this node may have lost what it acknowledged and must not vote",
+        reason_set(why, "%s; this node may have lost what it acknowledged and must not vote",
                    damage.text);
     }
 }

@@ -63,7 +63,7 @@ struct storage_options {
  * other than a torn tail. The node may have acknowledged the lost entries, so it must not vote; why
  * names the file and the offset, and says to replace the member. ERROR_IO, ERROR_FULL. */
 enum error storage_open(const struct storage_options *options, struct storage **out,
-                        struct reason *why) MUST_USE;
+                        struct reason *why);
 /* Write and sync the queue (its callbacks still run), wait for snapshot work, release files and
  * lock. storage ends with the callback. */
 void storage_close(struct storage *storage, void (*closed_cb)(void *data), void *data);
@@ -81,7 +81,7 @@ bool storage_is_empty(const struct storage *storage);
 /* raft_io.bootstrap: term 1 and the configuration as entry 1, synced on return. Before load.
  * ERROR_EXISTS unless empty. */
 enum error storage_bootstrap(struct storage *storage, const struct raft_configuration *conf,
-                             struct reason *why) MUST_USE;
+                             struct reason *why);
 
 /* --- term and vote, after load ---------------------------------------------------------------- */
 

@@ -21,9 +21,8 @@ void storage_snapshot_put(struct storage *storage, struct storage_snapshot *requ
  * restore it; otherwise ERROR_CORRUPT. It is not installed yet: the next begin, or close, drops it.
  * ERROR_FULL if the disk is full. */
 enum error storage_incoming_begin(struct storage *storage, uint64_t index, uint64_t term,
-                                  struct reason *why) MUST_USE;
-enum error storage_incoming_write(struct storage *storage, struct bytes piece,
-                                  struct reason *why) MUST_USE;
+                                  struct reason *why);
+enum error storage_incoming_write(struct storage *storage, struct bytes piece, struct reason *why);
 void storage_incoming_finish(struct storage *storage, struct storage_snapshot *request,
                              storage_snapshot_cb cb);
 void storage_incoming_drop(struct storage *storage);
@@ -44,7 +43,7 @@ struct raft_snapshot *storage_snapshot_get(struct storage *storage);
 /* Open a snapshot to restore from or to send. ERROR_NOT_FOUND if it was replaced meanwhile; an open
  * one stays readable. */
 enum error storage_snapshot_open(struct storage *storage, uint64_t index, uint64_t term,
-                                 struct snapshot_reader **out, struct reason *why) MUST_USE;
+                                 struct snapshot_reader **out, struct reason *why);
 
 /* Verifies the checksums of the newest snapshot on a pool thread, and with checks_content also that
  * the machine could restore it. There must be a snapshot. ERROR_CORRUPT: it is damaged or
@@ -62,7 +61,7 @@ void storage_snapshot_reject(struct storage *storage, uint64_t index, uint64_t t
 /* Remove the incoming file and forget it. */
 void storage_incoming_forget(struct storage *storage);
 /* Check the loaded log against the snapshots; at open. */
-enum error storage_reconcile(struct storage *storage, struct reason *why) MUST_USE;
+enum error storage_reconcile(struct storage *storage, struct reason *why);
 
 /* Term and vote are durable: begin the installation that waited for them, if any. */
 void storage_install_resume(struct storage *storage);

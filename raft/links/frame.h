@@ -67,14 +67,14 @@ struct frame {
  * is set. ERROR_TOO_LARGE (longer than size_max), ERROR_UNSUPPORTED (version), ERROR_INVALID (kind,
  * or shorter than its header). */
 enum error frame_split(struct bytes in, size_t size_max, struct frame *out, bool *complete,
-                       struct reason *why) MUST_USE;
+                       struct reason *why);
 /* Begin a frame at the end of out; end it with frame_end(), which fills in the length.
  * ERROR_TOO_LARGE if the frame or out exceeded its limit: out is cut back to the start of the
  * frame. */
 size_t frame_begin(struct buffer *out, unsigned kind);
-enum error frame_end(struct buffer *out, size_t begin) MUST_USE;
+enum error frame_end(struct buffer *out, size_t begin);
 /* Append a whole frame with an encoded body. */
-enum error frame_append(struct buffer *out, unsigned kind, struct bytes body) MUST_USE;
+enum error frame_append(struct buffer *out, unsigned kind, struct bytes body);
 
 /* --- the link's own frames ------------------------------------------------------------------- */
 
@@ -89,11 +89,11 @@ struct hello {
     char address[HELLO_ADDRESS_MAX + 1]; /* The sender's address for peers. */
 };
 
-enum error frame_encode_hello(struct buffer *out, const struct hello *hello) MUST_USE;
-enum error frame_decode_hello(struct bytes body, struct hello *out, struct reason *why) MUST_USE;
+enum error frame_encode_hello(struct buffer *out, const struct hello *hello);
+enum error frame_decode_hello(struct bytes body, struct hello *out, struct reason *why);
 /* Ping and pong: the answer repeats the number. */
-enum error frame_encode_number(struct buffer *out, unsigned kind, uint64_t number) MUST_USE;
-enum error frame_decode_number(struct bytes body, uint64_t *number, struct reason *why) MUST_USE;
+enum error frame_encode_number(struct buffer *out, unsigned kind, uint64_t number);
+enum error frame_decode_number(struct bytes body, uint64_t *number, struct reason *why);
 
 #define SNAPSHOT_PIECE_MAX (256u * 1024)
 
@@ -108,9 +108,8 @@ struct snapshot_piece {
 };
 
 enum error frame_encode_piece(struct buffer *out, unsigned kind,
-                              const struct snapshot_piece *piece) MUST_USE;
-enum error frame_decode_piece(struct bytes body, struct snapshot_piece *out,
-                              struct reason *why) MUST_USE;
+                              const struct snapshot_piece *piece);
+enum error frame_decode_piece(struct bytes body, struct snapshot_piece *out, struct reason *why);
 
 /* Sent before the pieces, together with the message (without its data). */
 struct snapshot_offer {
@@ -119,9 +118,9 @@ struct snapshot_offer {
 };
 
 enum error frame_encode_offer(struct buffer *out, const struct snapshot_offer *offer,
-                              const struct raft_install_snapshot *message) MUST_USE;
+                              const struct raft_install_snapshot *message);
 /* The caller closes message->conf (raft_configuration_close()); message->data is empty. */
 enum error frame_decode_offer(struct bytes body, struct snapshot_offer *offer,
-                              struct raft_install_snapshot *message, struct reason *why) MUST_USE;
+                              struct raft_install_snapshot *message, struct reason *why);
 
 #endif

@@ -207,7 +207,7 @@ struct link *link_connect(uv_loop_t *loop, const char *address, uint64_t id,
     link->id = id;
     error = stream_connect(&link->stream, loop, address, tls, id, HANDSHAKE_MS, &stream_events);
     if (error != OK) {
-        (void)fail(why, error, "\"%.60s\" is not a valid address", address);
+        reason_set(why, "\"%.60s\" is not a valid address", address);
         buffer_release(&link->in);
         free(link);
         return NULL;

@@ -91,7 +91,7 @@ struct transport_options {
 /* Bind and listen. Until transport_start() all messages are dropped. ERROR_INVALID, ERROR_BUSY (the
  * address is taken), ERROR_IO. */
 enum error transport_open(const struct transport_options *options, struct transport **out,
-                          struct reason *why) MUST_USE;
+                          struct reason *why);
 void transport_start(struct transport *transport);
 /* Close all links and the listener. Unfinished snapshots get their callback with an error, then
  * transport ends with closed_cb. */

@@ -26,12 +26,11 @@ struct blob_store;
 
 /* Opens or creates the directories. Removes the uploads of an earlier run, unless that run saved
  * them for this one (store/blobs/left.h). */
-enum error blob_store_open(const char *directory, struct blob_store **out,
-                           struct reason *why) MUST_USE;
+enum error blob_store_open(const char *directory, struct blob_store **out, struct reason *why);
 void blob_store_close(struct blob_store *store);
 /* Creates the directories again that were deleted since the store was opened. Any thread may call
  * it, but it blocks. */
-enum error blob_store_restore(struct blob_store *store, struct reason *why) MUST_USE;
+enum error blob_store_restore(struct blob_store *store, struct reason *why);
 
 struct blob_store_space {
     uint64_t free_bytes, total_bytes;
@@ -44,7 +43,7 @@ void blob_store_space(struct blob_store *store, struct blob_store_space *out);
  * bytes. Otherwise returns ERROR_FULL, with a reason that begins "N bytes of disk are free and
  * ...". Any thread may call it. */
 enum error blob_store_has_room(struct blob_store *store, uint64_t kept, uint64_t more,
-                               struct reason *why) MUST_USE;
+                               struct reason *why);
 /* Number of damaged copies moved to quarantine/ since the start. */
 uint64_t blob_store_quarantined(struct blob_store *store);
 

@@ -46,6 +46,6 @@ void chunk_sums_pack(const struct chunk_sums *sums, const struct digest *digest,
 /* Read the file of sums of this blob into initialised sums. ERROR_CORRUPT: it is damaged, or
  * belongs to other content. */
 enum error chunk_sums_unpack(struct bytes file, const struct digest *digest, uint64_t size,
-                             struct chunk_sums *out) MUST_USE;
+                             struct chunk_sums *out);
 
 #endif

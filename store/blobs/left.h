@@ -22,11 +22,11 @@ bool left_has_name(const char *name);
 /* Did the last run leave a list? */
 bool left_is_there(const struct blob_store *store);
 /* Write the list, after all uploads have been left. */
-enum error left_write(struct blob_store *store, struct bytes list, struct reason *why) MUST_USE;
+enum error left_write(struct blob_store *store, struct bytes list, struct reason *why);
 /* Read the list, of at most limit bytes, into out (which it initialises; buffer_release either
  * way), and remove it. ERROR_NOT_FOUND: there is none. */
 enum error left_take(struct blob_store *store, size_t limit, struct buffer *out,
-                     struct reason *why) MUST_USE;
+                     struct reason *why);
 /* Remove left uploads that were not continued. */
 void left_drop(struct blob_store *store);
 

@@ -23,13 +23,12 @@ void blob_store_set_start_time(struct blob_store *store, uint64_t log_time_ms);
 
 /* Before this node reports that it holds the blob: verify it as blob_verify() does, and renew its
  * mark. */
-enum error blob_claim(struct blob_store *store, const struct digest *digest,
-                      struct reason *why) MUST_USE;
+enum error blob_claim(struct blob_store *store, const struct digest *digest, struct reason *why);
 /* Remove the blob, which the log has dropped or released at before_ms. It stays if it was marked
  * since (ERROR_EXISTS), or if that is unknown (ERROR_UNAVAILABLE): then only a new decision of the
  * log can remove it. ERROR_NOT_FOUND, ERROR_IO. */
 enum error blob_collect(struct blob_store *store, const struct digest *digest, uint64_t before_ms,
-                        uint64_t *size, struct reason *why) MUST_USE;
+                        uint64_t *size, struct reason *why);
 /* The blob's mark (0: unknown), and the time by this machine's clock when the file was placed or
  * claimed. They are only hints that a push may still be running. False: there is no such blob. */
 bool blob_mark(struct blob_store *store, const struct digest *digest, uint64_t *time_ms,
@@ -37,7 +36,7 @@ bool blob_mark(struct blob_store *store, const struct digest *digest, uint64_t *
 
 /* Visit the blobs in one directory; shard is below BLOB_SHARDS. */
 enum error blob_shard_visit(struct blob_store *store, unsigned shard, blob_visit visit, void *data,
-                            struct reason *why) MUST_USE;
+                            struct reason *why);
 
 /* Remove the spare copies that have been in quarantine/ since before_ms (wall clock). Returns the
  * number removed. */

@@ -15,7 +15,7 @@ struct chunk_sums;
  * ERROR_CORRUPT: the file cannot be opened (permissions, not a regular file) and was moved to
  * quarantine/. */
 enum error blob_open(struct blob_store *store, const struct digest *digest, int *fd, uint64_t *size,
-                     struct reason *why) MUST_USE;
+                     struct reason *why);
 
 bool blob_exists(struct blob_store *store, const struct digest *digest);
 /* Is the blob a regular file of this size in bytes? */
@@ -27,21 +27,21 @@ bool blob_file_has_size(const char *path, uint64_t size);
 /* Read a small blob into memory and check its digest; ERROR_CORRUPT: it was moved to
  * quarantine/. */
 enum error blob_load(struct blob_store *store, const struct digest *digest, size_t limit,
-                     struct buffer *out, struct reason *why) MUST_USE;
+                     struct buffer *out, struct reason *why);
 
 /* Hash an open file to its end, and compute its chunk sums (NULL: do not). After an error, errno is
  * that of the read. */
 enum error blob_hash_file(int fd, enum digest_algorithm algorithm, struct digest *out,
-                          struct chunk_sums *sums, struct reason *why) MUST_USE;
+                          struct chunk_sums *sums, struct reason *why);
 
 /* Move the damaged file behind fd to quarantine/, unless another file has its name by now. Success
  * is ERROR_CORRUPT, with a sentence. */
 enum error blob_damaged(struct blob_store *store, const struct digest *digest, int fd,
-                        struct reason *why) MUST_USE;
+                        struct reason *why);
 
 /* Handle a failed read of the file behind fd; code is its errno. EIO is damage, as above; after any
  * other error (no memory, no descriptors) the file stays, since its content may be good. */
 enum error blob_unread(struct blob_store *store, const struct digest *digest, int fd, int code,
-                       struct reason *why) MUST_USE;
+                       struct reason *why);
 
 #endif

@@ -18,9 +18,9 @@ void blob_sums_save(struct blob_store *store, const struct digest *digest,
                     const struct chunk_sums *sums);
 /* ERROR_NOT_FOUND; ERROR_CORRUPT: damaged, or not the sums of this digest and size. */
 enum error blob_sums_load(struct blob_store *store, const struct digest *digest, uint64_t size,
-                          struct chunk_sums *out) MUST_USE;
+                          struct chunk_sums *out);
 /* The same for sums that fill an open file from offset on. ERROR_CORRUPT. */
 enum error blob_sums_read(int fd, uint64_t offset, const struct digest *digest, uint64_t size,
-                          struct chunk_sums *out) MUST_USE;
+                          struct chunk_sums *out);
 
 #endif

@@ -25,8 +25,8 @@ uint64_t transit_borrowed(struct blob_store *store);
 /* The sum of all shares. */
 uint64_t transit_reserved(const struct blob_store *store);
 /* Reserves size bytes. False: the rest of the budget is smaller. */
-bool transit_begin(struct blob_store *store, uint64_t mark, uint64_t size,
-                   struct transit *out) MUST_USE;
+[[nodiscard]] bool transit_begin(struct blob_store *store, uint64_t mark, uint64_t size,
+                                 struct transit *out);
 /* Call before the file grows by this many bytes. Does nothing without a share. */
 void transit_grow(struct blob_store *store, struct transit *transit, uint64_t bytes);
 /* Returns the share, because the file is removed or becomes a blob. May be called again. */

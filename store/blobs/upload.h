@@ -48,16 +48,14 @@ uint64_t upload_size(const struct upload *upload);
 #define UPLOAD_LEFT_MAX 38 /* "left-", 32 hex digits and the NUL. */
 
 /* Append bytes, as upload_append() does. */
-enum error upload_append_now(struct upload *upload, struct bytes bytes,
-                             struct reason *why) MUST_USE;
+enum error upload_append_now(struct upload *upload, struct bytes bytes, struct reason *why);
 /* Free an upload that has bytes, and leave its file for the next run under this name. After an
  * error the upload is freed too, and its file removed. */
-enum error upload_leave(struct upload *upload, char name[UPLOAD_LEFT_MAX],
-                        struct reason *why) MUST_USE;
+enum error upload_leave(struct upload *upload, char name[UPLOAD_LEFT_MAX], struct reason *why);
 /* Continue an upload of size bytes that the last run left. After an error its file is gone.
  * ERROR_CORRUPT: bytes are missing, or the name is not that of a left upload. */
 enum error upload_return(struct blob_store *store, const char *name, uint64_t size,
-                         struct upload **out, struct reason *why) MUST_USE;
+                         struct upload **out, struct reason *why);
 
 /* For readers of content that is still arriving. Only while no operation is in progress. */
 

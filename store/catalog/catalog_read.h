@@ -28,7 +28,7 @@ void catalog_txn_hash(struct catalog_txn *txn, char text[65]);
 /* Lookups in a repository return ERROR_REPOSITORY_UNKNOWN when it does not exist (invalid names
  * included), else ERROR_MANIFEST_UNKNOWN or ERROR_BLOB_UNKNOWN. A repository exists once content
  * was committed, mounted or put into it, until its last manifest and link are removed. */
-enum error catalog_repository_exists(struct catalog_txn *txn, struct bytes repository) MUST_USE;
+enum error catalog_repository_exists(struct catalog_txn *txn, struct bytes repository);
 
 /* Does it have neither a manifest nor a link? An existing repository is only empty if its content
  * was removed before the cluster reached LEVEL_3. */
@@ -36,7 +36,7 @@ bool catalog_repository_is_empty(struct catalog_txn *txn, struct bytes repositor
 
 /* OK when the repository links the blob. Manifests are not linked: see catalog_manifest(). */
 enum error catalog_link(struct catalog_txn *txn, struct bytes repository,
-                        const struct digest *digest) MUST_USE;
+                        const struct digest *digest);
 
 /* The names of repositories after a name (empty: all), in bytewise order. */
 #define REPOSITORY_FOR_EACH(name, txn, after)                                                      \

@@ -88,8 +88,7 @@ struct catalog {
 struct table_file *catalog_hold_file(struct catalog *catalog);
 void catalog_drop_file(struct catalog *catalog, struct table_file *file);
 /* A new, empty file beside the current one. ERROR_IO, ERROR_FULL. */
-enum error catalog_new_file(struct catalog *catalog, struct table_file **out,
-                            struct reason *why) MUST_USE;
+enum error catalog_new_file(struct catalog *catalog, struct table_file **out, struct reason *why);
 /* Make file the current one; the old one is closed with its last reader. */
 void catalog_swap_file(struct catalog *catalog, struct table_file *file);
 /* Read state and applied index from the current file. */

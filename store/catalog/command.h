@@ -298,7 +298,7 @@ void command_add_origin(struct buffer *command, struct bytes origin);
 void command_add_auth_context(struct buffer *command, struct bytes auth);
 
 /* Reads the kind of an encoded command. Returns ERROR_INVALID if the bytes are not a command. */
-enum error command_kind_of(struct bytes command, enum command_kind *out) MUST_USE;
+enum error command_kind_of(struct bytes command, enum command_kind *out);
 /* Append a result with an error and a sentence, in the form of apply's results. */
 void command_result_write(struct buffer *out, enum error error, const char *text, uint64_t index,
                           struct bytes body);
@@ -312,6 +312,6 @@ struct command_result {
     struct bytes body;
 };
 
-enum error command_result_read(struct bytes result, struct command_result *out) MUST_USE;
+enum error command_result_read(struct bytes result, struct command_result *out);
 
 #endif

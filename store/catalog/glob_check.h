@@ -9,8 +9,8 @@
  * return ERROR_INVALID with a sentence that names the pattern, and a correction if one is clear. */
 
 /* Has it only the characters of repository names and '*', and 1 to NAME_MAX_SIZE of them? */
-enum error glob_check_characters(struct bytes glob, struct reason *why) MUST_USE;
+enum error glob_check_characters(struct bytes glob, struct reason *why);
 /* Can it match any valid repository name? "prod/" cannot. */
-enum error glob_check_can_match(struct bytes glob, struct reason *why) MUST_USE;
+enum error glob_check_can_match(struct bytes glob, struct reason *why);
 
 #endif

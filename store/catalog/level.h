@@ -87,12 +87,11 @@ unsigned needs_level_11(void);
 
 /* The level and version that a member announced. ERROR_NOT_FOUND: none yet. version is borrowed. */
 enum error catalog_member_level(struct catalog_txn *txn, uint64_t id, unsigned *level,
-                                struct bytes *version) MUST_USE;
+                                struct bytes *version);
 
 /* May the command be proposed now? ERROR_UNSUPPORTED: why names the member that is too old or has
  * not announced a level. From any thread; cheap for kinds of the first level. */
-enum error catalog_may_propose(struct catalog *catalog, struct bytes command,
-                               struct reason *why) MUST_USE;
+enum error catalog_may_propose(struct catalog *catalog, struct bytes command, struct reason *why);
 
 void command_member_announce(struct buffer *out, const struct command_id *id, struct bytes actor,
                              uint64_t member, unsigned level, struct bytes version);
@@ -109,7 +108,7 @@ void command_member_announce(struct buffer *out, const struct command_id *id, st
 /* Fails the outcome unless the cluster's level is at least the row's. */
 bool level_allows(struct catalog_txn *txn, const struct command_row *row, struct outcome *outcome);
 /* ERROR_UNSUPPORTED: the catalog's cluster is at a level that this program does not know. */
-enum error level_check(struct catalog *catalog, struct reason *why) MUST_USE;
+enum error level_check(struct catalog *catalog, struct reason *why);
 /* "node-2 runs 0.3.0 (level 4)": the member that announced the highest level. */
 void level_describe(struct catalog_txn *txn, char text[LEVEL_TEXT_MAX]);
 

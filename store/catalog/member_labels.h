@@ -43,15 +43,15 @@ bool member_should_vote(const struct member_labels *labels);
 bool member_labels_are_default(const struct member_labels *labels);
 
 /* Returns ERROR_INVALID with a reason that states the rule. */
-enum error site_name_check(struct bytes name, struct reason *why) MUST_USE;
+enum error site_name_check(struct bytes name, struct reason *why);
 /* These three set a field from a user's input. They return ERROR_INVALID with a reason that states
  * the rule, and then leave the change as it was. An empty name removes the zone. */
 enum error label_change_set_zone(struct label_change *change, struct bytes name,
-                                 struct reason *why) MUST_USE;
+                                 struct reason *why);
 enum error label_change_set_weight(struct label_change *change, uint64_t weight,
-                                   struct reason *why) MUST_USE;
+                                   struct reason *why);
 enum error label_change_set_site(struct label_change *change, struct bytes name,
-                                 struct reason *why) MUST_USE;
+                                 struct reason *why);
 /* Returns true if change is NULL or sets nothing. */
 bool label_change_is_empty(const struct label_change *change);
 /* Applies all but the site. Afterwards, labels may borrow the zone from change. */

@@ -46,7 +46,7 @@ struct member_walk member_walk(struct catalog_txn *txn);
 bool member_walk_next(struct member_walk *walk, struct member_record *out);
 
 /* ERROR_NOT_FOUND: it is not a member. */
-enum error catalog_member(struct catalog_txn *txn, uint64_t id, struct member_record *out) MUST_USE;
+enum error catalog_member(struct catalog_txn *txn, uint64_t id, struct member_record *out);
 
 /* Has the member left the cluster? Its id is never reused. */
 bool catalog_member_is_retired(struct catalog_txn *txn, uint64_t id);
@@ -54,7 +54,7 @@ bool catalog_member_is_retired(struct catalog_txn *txn, uint64_t id);
 uint64_t catalog_members_left(struct catalog_txn *txn);
 
 /* ERROR_NOT_FOUND before cluster.create was applied. */
-enum error catalog_cluster(struct catalog_txn *txn, struct cluster_record *out) MUST_USE;
+enum error catalog_cluster(struct catalog_txn *txn, struct cluster_record *out);
 
 /* --- for the catalog's own files -------------------------------------------------------------- */
 

@@ -26,6 +26,6 @@ bool name_next(struct unpacker *in, struct bytes *out);
 /* Is it a packed array of at most max globs? ERROR_INVALID, with a sentence that names the key and
  * the example. */
 enum error patterns_check(struct bytes patterns, unsigned max, const char *key, const char *example,
-                          struct reason *why) MUST_USE;
+                          struct reason *why);
 
 #endif

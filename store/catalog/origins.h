@@ -39,7 +39,7 @@ struct image_origin {
  * like another text. */
 void origin_pack(struct buffer *out, const json_t *job, struct bytes rule);
 /* Borrowed from packed, which may be empty. ERROR_INVALID: it is not an origin. */
-enum error origin_read(struct bytes packed, struct image_origin *out) MUST_USE;
+enum error origin_read(struct bytes packed, struct image_origin *out);
 /* An object with the known parts, or null for an empty one. The caller owns it. */
 json_t *origin_json(struct bytes packed);
 

@@ -45,8 +45,7 @@ void catalog_active_site(struct catalog_txn *txn, struct site_record *out);
 /* Returns false if the cluster has no standby site. That case is cheap enough for every push. */
 bool catalog_standby_site(struct catalog_txn *txn, struct site_record *out);
 /* Returns ERROR_NOT_FOUND unless the name is that of the active or the standby site. */
-enum error catalog_site(struct catalog_txn *txn, struct bytes name,
-                        struct site_record *out) MUST_USE;
+enum error catalog_site(struct catalog_txn *txn, struct bytes name, struct site_record *out);
 /* Returns false for an id that is no member. */
 bool catalog_member_is_standby(struct catalog_txn *txn, uint64_t id);
 
@@ -69,10 +68,10 @@ void site_record_unpack(struct bytes name, struct bytes value, struct site_recor
 /* Sets the site and is_standby in the labels of a member that joins. An empty name means the only
  * site, or else SITE_DEFAULT while that is the active one. Fails the outcome if there is no such
  * site. */
-bool site_admit(struct catalog_txn *txn, struct bytes name, struct member_labels *labels,
-                struct outcome *outcome) MUST_USE;
+[[nodiscard]] bool site_admit(struct catalog_txn *txn, struct bytes name,
+                              struct member_labels *labels, struct outcome *outcome);
 /* Returns true if the cluster has only one member, no standby site and no settings of a site. */
-bool site_may_be_renamed(struct catalog_txn *txn) MUST_USE;
+[[nodiscard]] bool site_may_be_renamed(struct catalog_txn *txn);
 /* Exchanges the roles of the two sites, in their records and in those of all members. There must
  * be a standby site. */
 void sites_exchange_roles(const struct command_context *context);

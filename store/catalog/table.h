@@ -182,7 +182,7 @@ struct bytes table_key_view(const struct table_key *key);
 /* Returns OK or ERROR_NOT_FOUND. value is borrowed until the transaction ends or, in a write
  * transaction, until the next change. */
 enum error table_get(struct catalog_txn *txn, enum table table, struct bytes key,
-                     struct bytes *value) MUST_USE;
+                     struct bytes *value);
 /* key and value may be borrowed from the same transaction. */
 void table_put(struct catalog_txn *txn, enum table table, struct bytes key, struct bytes value);
 /* Returns ERROR_NOT_FOUND if the key does not exist. */
@@ -290,7 +290,7 @@ uint64_t number_read(enum table table, struct bytes value);
 /* Append a record; the transaction's hash does not change. ERROR_CORRUPT: the keys are out of
  * order. */
 enum error table_filler_put(struct table_filler *filler, enum table table, struct bytes key,
-                            struct bytes value) MUST_USE;
+                            struct bytes value);
 /* Call this before the transaction ends; the next put continues in the next transaction. */
 void table_filler_pause(struct table_filler *filler);
 

@@ -46,16 +46,16 @@ struct local_record {
 /* Open or create directory/name. ERROR_IO, ERROR_FULL, ERROR_CORRUPT. references is 1
  * afterwards. */
 enum error table_file_open(const char *directory, const char *name, struct table_file **out,
-                           struct reason *why) MUST_USE;
+                           struct reason *why);
 /* Close it; remove the files if it is obsolete. No transaction may be open. */
 void table_file_close(struct table_file *file);
 /* Remove the files of a closed table file. */
 void table_file_remove(const char *directory, const char *name);
 /* Write everything to disk: for a clean stop. ERROR_IO. */
-enum error table_file_sync(struct table_file *file, struct reason *why) MUST_USE;
+enum error table_file_sync(struct table_file *file, struct reason *why);
 /* CRC-32C of its file, which must not be written meanwhile. ERROR_IO, ERROR_NOT_FOUND. */
 enum error table_file_sum(const char *directory, const char *name, uint32_t *sum,
-                          struct reason *why) MUST_USE;
+                          struct reason *why);
 /* The size of LMDB's pages in bytes, which is a power of two. */
 size_t table_file_page_size(struct table_file *file);
 /* True if the open file has lost its name. It can still be used. This may wait for the disk. */

@@ -27,13 +27,13 @@ struct table_walk table_walk(struct catalog_txn *txn);
 /* Moves to the next record. Returns false after the last one, or when it finds damage. */
 bool table_walk_next(struct table_walk *walk);
 /* Call this after table_walk_next() has returned false. Returns OK or ERROR_CORRUPT. */
-enum error table_walk_result(const struct table_walk *walk, struct reason *why) MUST_USE;
+enum error table_walk_result(const struct table_walk *walk, struct reason *why);
 /* Like table_walk_result(), for a running node: damage stops it with fail_stop(). */
 void table_walk_require_intact(const struct table_walk *walk);
 void table_walk_close(struct table_walk *walk);
 
 /* Makes a whole walk at once, which takes seconds in a large catalog. OK or ERROR_CORRUPT. */
-enum error table_walk_all(struct catalog_txn *txn, struct reason *why) MUST_USE;
+enum error table_walk_all(struct catalog_txn *txn, struct reason *why);
 
 /* Returns how many walks have found the catalog intact since it was opened. Any thread. */
 uint64_t table_walks_passed(struct catalog *catalog);

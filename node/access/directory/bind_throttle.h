@@ -23,7 +23,7 @@ void bind_throttle_close(struct bind_throttle *throttle);
  * long. */
 enum error bind_throttle_begin(struct bind_throttle *throttle, const char *provider,
                                uint64_t revision, bool is_test, const struct deadline *deadline,
-                               struct reason *why) MUST_USE;
+                               struct reason *why);
 /* has_worked: the server accepted the password. refusal: its reason for refusing it; NULL: it did
  * not check it. */
 void bind_throttle_end(struct bind_throttle *throttle, const char *provider, bool has_worked,

@@ -14,6 +14,6 @@
 size_t filter_attribute_size(const char *text);
 /* Check a filter, and remove the spaces and line breaks between its parts, in place. ERROR_INVALID
  * with the place of the mistake; text is then of no use. */
-enum error filter_tidy(char *text, struct reason *why) MUST_USE;
+enum error filter_tidy(char *text, struct reason *why);
 
 #endif

@@ -57,6 +57,6 @@ struct memberships {
  * ldap_link_search(). */
 enum error person_groups(struct ldap_link *link, const struct directory_traits *traits,
                          struct person *person, struct mapped_groups *groups,
-                         struct memberships *out, struct reason *why) MUST_USE;
+                         struct memberships *out, struct reason *why);
 
 #endif

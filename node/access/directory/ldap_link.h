@@ -29,7 +29,7 @@ struct ldap_server {
  * libldap here). */
 enum error ldap_link_open(const struct ldap_server *server, struct bytes ca,
                           const struct outbound_rules *rules, const struct deadline *deadline,
-                          struct ldap_link **out, struct reason *why) MUST_USE;
+                          struct ldap_link **out, struct reason *why);
 /* Call it even after a failure. link may be NULL. */
 void ldap_link_close(struct ldap_link *link);
 /* Set a new deadline for the next requests. */
@@ -45,7 +45,7 @@ struct bind_answer {
 };
 /* OK: it answered, be it yes or no. The password must not be empty unless the name is, too. */
 enum error ldap_link_bind(struct ldap_link *link, const char *name, struct bytes password,
-                          struct bind_answer *answer, struct reason *why) MUST_USE;
+                          struct bind_answer *answer, struct reason *why);
 
 struct ldap_entry;
 struct ldap_search {
@@ -60,12 +60,12 @@ typedef void (*ldap_visit)(void *data, const struct ldap_entry *entry);
  * entries than entries_max, or than the server returns. ERROR_DENIED: the server refuses. After
  * ERROR_TIMEOUT and ERROR_UNAVAILABLE the connection is of no use. */
 enum error ldap_link_search(struct ldap_link *link, const struct ldap_search *search,
-                            ldap_visit visit, void *data, struct reason *why) MUST_USE;
+                            ldap_visit visit, void *data, struct reason *why);
 
 /* Does the entry dn match the filter? One that does not exist, or is hidden, does not. Errors: the
  * others of ldap_link_search(). */
 enum error ldap_link_matches(struct ldap_link *link, const char *dn, const char *filter, bool *out,
-                             struct reason *why) MUST_USE;
+                             struct reason *why);
 
 /* The entry's name; false if it does not fit. */
 bool entry_name(const struct ldap_entry *entry, char *out, size_t size);

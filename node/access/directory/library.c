@@ -39,7 +39,7 @@ static void load(void)
     size_t i;
 
     if (is_refused) {
-        (void)fail(&refusal, ERROR_UNSUPPORTED,
+        reason_set(&refusal,
                    "the statically linked caisson does not support LDAP, so run this node from the "
                    "Debian package or the container image");
         return;
@@ -48,7 +48,7 @@ static void load(void)
         library = dlopen(files[i], RTLD_NOW | RTLD_LOCAL);
     }
     if (library == NULL) {
-        (void)fail(&refusal, ERROR_UNSUPPORTED,
+        reason_set(&refusal,
                    "this machine lacks OpenLDAP's library (Debian's package libldap-2.5-0 or "
                    "libldap2)");
         return;
@@ -56,8 +56,7 @@ static void load(void)
     for (i = 0; i < sizeof functions / sizeof functions[0]; i++) {
         function = dlsym(library, functions[i].name);
         if (function == NULL) {
-            (void)fail(&refusal, ERROR_UNSUPPORTED, "OpenLDAP's library has no %s",
-                       functions[i].name);
+            reason_set(&refusal, "OpenLDAP's library has no %s", functions[i].name);
             return;
         }
         memcpy((char *)&table + functions[i].offset, &function, sizeof function);

@@ -84,8 +84,7 @@ void person_explain_hidden(const struct person *person, enum directory_kind kind
     if (person->state != PERSON_HIDDEN) {
         return;
     }
-    (void)fail(out, ERROR_DENIED, "the search account may not read %s of %.200s: %s",
-               person->hidden, person->dn,
+    reason_set(out, "the search account may not read %s of %.200s: %s", person->hidden, person->dn,
                kind == DIRECTORY_AD ? "add that account to the group \"Pre-Windows 2000 Compatible "
                                       "Access\", or delegate the permission"
                                     : "give that account permission to read and search it");

@@ -64,24 +64,22 @@ bool person_filter(const struct directory_traits *traits, struct bytes typed, un
 
 /* ERROR_NOT_FOUND: no one, or more than one. Other errors: those of ldap_link_search(). */
 enum error person_find(struct ldap_link *link, const struct directory_traits *traits,
-                       struct bytes typed, struct person *out, struct reason *why) MUST_USE;
+                       struct bytes typed, struct person *out, struct reason *why);
 /* Find up to 50 people by their ids: found[i] is a copy of the person, or has no id if there is
  * none. */
 #define PEOPLE_MAX 50u
 enum error people_find(struct ldap_link *link, const struct directory_traits *traits,
-                       const struct bytes *ids, size_t n, struct person *found,
-                       struct reason *why) MUST_USE;
+                       const struct bytes *ids, size_t n, struct person *found, struct reason *why);
 /* Find any few people, *n of them. ERROR_DENIED: there are none, so the settings are wrong, or the
  * search account lacks rights. */
 #define PEOPLE_SAMPLE 5u
 enum error people_sample(struct ldap_link *link, const struct directory_traits *traits,
-                         struct person found[PEOPLE_SAMPLE], size_t *n,
-                         struct reason *why) MUST_USE;
+                         struct person found[PEOPLE_SAMPLE], size_t *n, struct reason *why);
 /* Check that an empty answer about a person can be believed: the search account, whose name is
  * reader, must see somebody besides itself, and find that person again by id. ERROR_DENIED: it does
  * not, as during an import or after it has lost a permission. Other errors: as for people_find().
  */
 enum error people_are_visible(struct ldap_link *link, const struct directory_traits *traits,
-                              const char *reader, struct reason *why) MUST_USE;
+                              const char *reader, struct reason *why);
 
 #endif

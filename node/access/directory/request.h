@@ -39,7 +39,7 @@ struct directory_favor {
 /* Fills the lookup from the member's question. ERROR_INVALID: it is malformed. Release the favor
  * even after an error. */
 enum error directory_favor_read(struct directory_favor *favor, const json_t *question,
-                                struct reason *why) MUST_USE;
+                                struct reason *why);
 /* After the lookup: returns the new answer for the member. */
 json_t *directory_favor_answer(const struct directory_favor *favor);
 void directory_favor_release(struct directory_favor *favor);

@@ -33,6 +33,6 @@ struct directory_traits {
 const char *directory_kind_text(enum directory_kind kind);
 /* ERROR_INVALID: the settings have no base, and the server has several, or names none. */
 enum error directory_recognise(struct ldap_link *link, const struct directory_settings *settings,
-                               struct directory_traits *out, struct reason *why) MUST_USE;
+                               struct directory_traits *out, struct reason *why);
 
 #endif

@@ -175,7 +175,7 @@ enum error session_refresh(struct session *session, struct catalog *catalog, str
     if (error == OK && sealed.size > 0) {
         error = cluster_unseal(catalog, DIRECTORY_SECRET, buffer_view(&sealed), &session->password);
         if (error != OK) {
-            (void)fail(why, error, "its password cannot be decrypted: set the password again");
+            reason_set(why, "its password cannot be decrypted: set the password again");
         }
     }
     buffer_release(&sealed);

@@ -21,8 +21,7 @@ void session_close(struct session *session);
 const char *session_provider(const struct session *session);
 /* Reload the settings and mapped groups if they have changed. ERROR_NOT_FOUND: the directory was
  * removed. */
-enum error session_refresh(struct session *session, struct catalog *catalog,
-                           struct reason *why) MUST_USE;
+enum error session_refresh(struct session *session, struct catalog *catalog, struct reason *why);
 uint64_t session_revision(const struct session *session);
 const struct directory_settings *session_settings(const struct session *session);
 
@@ -30,6 +29,6 @@ const struct directory_settings *session_settings(const struct session *session)
  * lookup. */
 enum error session_ask(struct session *session, size_t server, const struct outbound_rules *rules,
                        const struct deadline *deadline, struct directory_lookup *lookup,
-                       bool *is_final) MUST_USE;
+                       bool *is_final);
 
 #endif

@@ -36,7 +36,7 @@ struct directory_settings {
 /* Read the members that docs/openapi.yaml lists for a directory. ERROR_INVALID with a sentence that
  * names the member. */
 enum error directory_settings_read(const json_t *object, struct directory_settings *out,
-                                   struct reason *why) MUST_USE;
+                                   struct reason *why);
 /* Before settings are stored: write their durations in forms that members of every version read. */
 void directory_settings_normalize(json_t *object);
 

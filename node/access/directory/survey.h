@@ -25,12 +25,12 @@ struct survey {
  * ERROR_UNAVAILABLE of ldap_link_search(); others become warnings. */
 enum error survey_take(struct ldap_link *link, const struct directory_traits *traits,
                        struct mapped_groups *groups, uint64_t until_ms, struct survey *out,
-                       struct reason *why) MUST_USE;
+                       struct reason *why);
 
 /* Check that an empty list of a person's groups can be believed; not for Active Directory.
  * ERROR_DENIED: the search account may read the members of no group at all. Other errors: those of
  * ldap_link_search(). */
 enum error groups_are_visible(struct ldap_link *link, const struct directory_traits *traits,
-                              struct reason *why) MUST_USE;
+                              struct reason *why);
 
 #endif

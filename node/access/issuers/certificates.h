@@ -25,10 +25,9 @@ struct catalog_txn;
  * releases out. */
 bool certificate_issuer_open(const struct identity_provider *provider, struct buffer *out);
 /* Check new settings, and write them in the form above. ERROR_INVALID with a sentence. */
-enum error certificate_issuer_settings(const json_t *body, struct buffer *out,
-                                       struct reason *why) MUST_USE;
+enum error certificate_issuer_settings(const json_t *body, struct buffer *out, struct reason *why);
 /* Check the claims that a trust rule for such an issuer requires. ERROR_INVALID with a sentence. */
-enum error certificate_claims_check(const json_t *claims, struct reason *why) MUST_USE;
+enum error certificate_claims_check(const json_t *claims, struct reason *why);
 /* Append the authorities of all such issuers. */
 void certificate_authorities(struct catalog_txn *txn, struct buffer *out);
 
@@ -42,7 +41,7 @@ struct certificate_check {
 /* chain: the client's certificate first (PEM). ERROR_UNAUTHORIZED: no issuer vouches for it, or
  * those that do have no matching rule. */
 enum error certificate_check(struct catalog_txn *txn, struct bytes chain, uint64_t now_ms,
-                             struct certificate_check *out) MUST_USE;
+                             struct certificate_check *out);
 
 /* The result for a connection's certificate, so that its next request costs only a look-up in the
  * catalog; zeros: none yet. */

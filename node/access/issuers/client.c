@@ -142,7 +142,7 @@ static enum error read_answer(struct issuer_client *client, enum error error,
     }
     refusal_words(client->body, client->request.challenge,
                   (const char *const[]){client->secret, client->grant, NULL}, &words);
-    (void)fail(&text, ERROR_DENIED, "its %.*s endpoint responded with status %u (%s)",
+    reason_set(&text, "its %.*s endpoint responded with status %u (%s)",
                (int)(strlen(client->endpoint) - strlen("_endpoint")), client->endpoint,
                client->status, words.text);
     client->kind = refusal_kind(client->status, client->code);
@@ -185,8 +185,7 @@ static void discovered_cb(struct outbound_request *request, enum error error,
     }
     error = discovery_read(request, client->issuer.url, &client->discovery, &wrong);
     if (error == ERROR_DENIED) {
-        (void)fail(&client->why, error, "the issuer %s cannot be used: %s", client->name,
-                   wrong.text);
+        reason_set(&client->why, "the issuer %s cannot be used: %s", client->name, wrong.text);
     } else if (error != OK) {
         error = fail_silent(client, wrong.text);
     }

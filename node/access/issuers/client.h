@@ -64,7 +64,7 @@ struct issuer_client {
 /* Read the issuer's settings and secret; call it without an open transaction. ERROR_NOT_FOUND:
  * people cannot log in there. Release the client even after an error. */
 enum error issuer_client_open(struct issuer_client *client, struct worker *worker,
-                              struct bytes name, bool is_device, struct reason *why) MUST_USE;
+                              struct bytes name, bool is_device, struct reason *why);
 /* Only when no request is under way. */
 void issuer_client_release(struct issuer_client *client);
 

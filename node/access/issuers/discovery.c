@@ -44,7 +44,7 @@ enum error discovery_read(const struct outbound_request *request, const char *is
     }
     name = json_member_bytes(*out, "issuer");
     if (!bytes_equal_string(name, issuer)) {
-        (void)fail(why, ERROR_DENIED,
+        reason_set(why,
                    "it identifies itself as '%.*s': set the url to exactly this value, including "
                    "any trailing slash",
                    name.size < 200 ? (int)name.size : 200, (const char *)name.data);

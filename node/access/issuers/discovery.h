@@ -18,12 +18,11 @@ struct outbound_request;
 void discovery_url(const char *issuer, char url[DISCOVERY_URL_MAX]);
 /* ERROR_UNAVAILABLE, with the issuer's own explanation, unless the status of the response is 200.
  * Use it only for requests without secrets. The reason starts with "it". */
-enum error discovery_check_status(const struct outbound_request *request,
-                                  struct reason *why) MUST_USE;
+enum error discovery_check_status(const struct outbound_request *request, struct reason *why);
 /* Read the response from that address; the caller frees the document (json_decref). ERROR_DENIED:
  * it is another issuer's. Other errors: it is not such a document. The reason starts with "it". */
 enum error discovery_read(const struct outbound_request *request, const char *issuer, json_t **out,
-                          struct reason *why) MUST_USE;
+                          struct reason *why);
 /* Does the list under key, such as "scopes_supported", have this value? */
 bool discovery_lists(const json_t *document, const char *key, const char *value);
 

@@ -54,21 +54,21 @@ struct issuer_secrets {
 };
 /* Errors as in node/core/cluster_seal.h. Release them even then. */
 enum error issuer_secrets_open(struct catalog_txn *txn, struct bytes sealed,
-                               struct issuer_secrets *out) MUST_USE;
+                               struct issuer_secrets *out);
 void issuer_secrets_release(struct issuer_secrets *secrets);
 /* Append them sealed; nothing if both are empty. */
 enum error issuer_secrets_seal(struct catalog_txn *txn, const struct issuer_secrets *secrets,
-                               struct buffer *out) MUST_USE;
+                               struct buffer *out);
 
 /* Check new settings, and write them in the form above. name: the issuer's. The preset is the one
  * with this name if there is one, else the one for the url, if any. ERROR_INVALID with a
  * sentence. */
 enum error issuer_settings(const json_t *body, struct bytes name, struct buffer *out,
-                           struct reason *why) MUST_USE;
+                           struct reason *why);
 /* A member of such settings that nodes below LEVEL_7 would ignore; NULL: none. */
 const char *issuer_new_setting(const json_t *settings);
 /* Accepts "https://...", and "http://..." on this machine, where nobody else can change the
  * response. */
-enum error issuer_url_check(const char *url, const char *what, struct reason *why) MUST_USE;
+enum error issuer_url_check(const char *url, const char *what, struct reason *why);
 
 #endif

@@ -20,7 +20,7 @@ bool jwk_supports(const char *algorithm);
 /* Read a published set, and keep only the parts needed for checking: {"keys": [...]} with the
  * public parts of the usable keys. The caller frees it. ERROR_INVALID: not a key set, or without a
  * usable key. */
-enum error jwk_set_read(struct bytes text, json_t **out, struct reason *why) MUST_USE;
+enum error jwk_set_read(struct bytes text, json_t **out, struct reason *why);
 /* The key with this id, or the only key if id is empty; NULL if there is none. Borrowed from
  * set. */
 const json_t *jwk_set_find(const json_t *set, struct bytes id);

@@ -23,7 +23,7 @@ struct jwt {
 /* True if a password looks like a token. */
 bool jwt_is_one(struct bytes text);
 /* ERROR_INVALID: malformed, over JWT_MAX, or with a critical extension. Release it even then. */
-enum error jwt_read(struct bytes text, struct jwt *out, struct reason *why) MUST_USE;
+enum error jwt_read(struct bytes text, struct jwt *out, struct reason *why);
 void jwt_release(struct jwt *jwt);
 
 /* The required purpose of a token. */
@@ -35,8 +35,7 @@ struct jwt_purpose {
 };
 /* ERROR_UNAUTHORIZED: it is for another service or login, expired, not valid yet, or without an
  * expiry. */
-enum error jwt_check(const json_t *claims, const struct jwt_purpose *purpose,
-                     struct reason *why) MUST_USE;
+enum error jwt_check(const json_t *claims, const struct jwt_purpose *purpose, struct reason *why);
 /* Is this one of its audiences? */
 bool jwt_is_for(const json_t *claims, const char *audience);
 /* From when on jwt_check() refuses claims that it has accepted. */

@@ -177,7 +177,7 @@ static void fetch_fail(struct fetch *fetch, const char *text)
 {
     struct reason why;
 
-    (void)fail(&why, ERROR_UNAVAILABLE, "%s", text);
+    reason_set(&why, "%s", text);
     fetch_end(fetch, &why);
 }
 

@@ -226,8 +226,8 @@ void refresh_explain_held(struct catalog_txn *txn, const struct identity_provide
         }
     }
     if (n > 0) {
-        (void)fail(
-            out, ERROR_DENIED,
+        reason_set(
+            out,
             "it refused the refresh tokens of nearly all users at the same time, which looks like "
             "an outage, so nobody was disabled. Users who keep their access unconfirmed: %zu "
             "(%.120s%s). They should log in again. If they have left, use `caisson user delete`, "

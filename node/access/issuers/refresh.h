@@ -20,7 +20,7 @@ struct issuer;
 struct issuer_client;
 
 /* Check these settings in the body of a request. ERROR_INVALID. */
-enum error refresh_settings_check(const json_t *body, struct reason *why) MUST_USE;
+enum error refresh_settings_check(const json_t *body, struct reason *why);
 uint64_t refresh_recheck_ms(const struct issuer *issuer);
 uint64_t refresh_lapse_ms(const struct issuer *issuer);
 

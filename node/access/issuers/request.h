@@ -30,7 +30,7 @@ void issuer_request_send(struct issuer_request *request, const struct outbound_m
 /* Makes the attempt for another member, whose question is borrowed. ERROR_INVALID: it is malformed,
  * and there is no callback. */
 enum error issuer_request_serve(struct issuer_request *request, json_t *question, outbound_cb cb,
-                                struct reason *why) MUST_USE;
+                                struct reason *why);
 /* In that callback: returns the new answer for the member. */
 json_t *issuer_request_answer(const struct issuer_request *request, enum error error,
                               const struct reason *why);

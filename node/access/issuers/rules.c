@@ -83,7 +83,7 @@ static bool claim_fits(const char *name, const char *wanted, const json_t *claim
     char text[CLAIM_TEXT_MAX];
 
     if (!claim_text(claims, name, text)) {
-        (void)fail(why, ERROR_UNAUTHORIZED, "it has no string value for %.100s", name);
+        reason_set(why, "it has no string value for %.100s", name);
         return false;
     }
     if (strcmp(text, wanted) == 0 ||
@@ -91,7 +91,7 @@ static bool claim_fits(const char *name, const char *wanted, const json_t *claim
          repository_glob_match(bytes_of_string(wanted), bytes_of_string(text)))) {
         return true;
     }
-    (void)fail(why, ERROR_UNAUTHORIZED, "%.60s is '%.80s', and not '%.80s'", name, text, wanted);
+    reason_set(why, "%.60s is '%.80s', and not '%.80s'", name, text, wanted);
     return false;
 }
 

@@ -16,13 +16,13 @@ struct trust_rule;
  * owner's jobs have. Only ref may have a pattern ('*' within a part, '**' across parts). preset:
  * the issuer's, or NULL. ERROR_INVALID with a sentence. */
 enum error rule_claims_check(const json_t *claims, const struct issuer_preset *preset,
-                             struct reason *why) MUST_USE;
+                             struct reason *why);
 /* True if a token with these claims matches the rule. Otherwise why names the first claim that
  * differs. */
 bool rule_fits(const struct trust_rule *rule, const json_t *claims, struct reason *why);
 /* Find the matching rule of an issuer: the one called wanted, else the one with the most claims,
  * else the first by name. Borrowed from the transaction. ERROR_UNAUTHORIZED: none matches. */
 enum error rule_find(struct catalog_txn *txn, struct bytes issuer, const json_t *claims,
-                     struct bytes wanted, struct trust_rule *out, struct reason *why) MUST_USE;
+                     struct bytes wanted, struct trust_rule *out, struct reason *why);
 
 #endif

@@ -38,11 +38,11 @@ bool sign_on_claims_add(json_t *claims, const json_t *userinfo);
 /* out->id is borrowed from the claims. ERROR_DENIED: why tells what an administrator can do. */
 enum error sign_on_claims_read(struct catalog_txn *txn, const struct issuer_client *client,
                                const json_t *claims, struct sign_on_claims *out,
-                               struct reason *why) MUST_USE;
+                               struct reason *why);
 /* The same without the name, which a person who has an account does not need. */
 enum error sign_on_claims_read_groups(struct catalog_txn *txn, const struct issuer_client *client,
                                       const json_t *claims, struct sign_on_claims *out,
-                                      struct reason *why) MUST_USE;
+                                      struct reason *why);
 /* Is the person in the group with this id (store/catalog/access/mappings.h)? */
 bool sign_on_claims_have(const struct sign_on_claims *claims, const uint8_t *id);
 /* Why the person may have no mapped group, or what to do, as a clause that begins with ": ". */

@@ -42,7 +42,7 @@ extern const struct route routes_keys[];
  * (exchange_log_in_as()), and answer like POST. Each text works once. body: that of POST; taken. */
 void keys_answer_new(struct exchange *exchange, json_t *body, const char *text);
 /* Check the member "limits" of such a body, before a login is used up. ERROR_INVALID. */
-enum error keys_check_limits(const json_t *body, struct reason *why) MUST_USE;
+enum error keys_check_limits(const json_t *body, struct reason *why);
 
 /* Explains why a user may or may not do something. The table ends with a row of zeros.
  *

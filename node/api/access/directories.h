@@ -24,7 +24,7 @@ struct catalog_txn;
 
 /* In the form of a PUT, without passwords. The caller owns the list. */
 json_t *directories_export(struct catalog_txn *txn);
-enum error directory_put(struct api_call *call) MUST_USE;
-enum error directory_delete(struct api_call *call) MUST_USE;
+enum error directory_put(struct api_call *call);
+enum error directory_delete(struct api_call *call);
 
 #endif

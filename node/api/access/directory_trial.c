@@ -100,8 +100,7 @@ static void add_person(const struct directory_lookup *lookup, struct catalog_txn
     json_object_set_new(answer, "account", json_string(person_state_text(lookup->person.state)));
     json_object_set_new(answer, "groups", groups_json(txn, lookup));
     if (why.text[0] == '\0' && lookup->person.state == PERSON_LOCKED) {
-        (void)fail(&why, ERROR_UNAUTHORIZED,
-                   "the account is locked until the directory unlocks it");
+        reason_set(&why, "the account is locked until the directory unlocks it");
     }
     if (why.text[0] == '\0') {
         return;

@@ -21,6 +21,6 @@ json_t *external_groups_json(struct catalog_txn *txn, struct bytes group);
 /* Read the member from the call's body; the mappings are borrowed from it. ERROR_INVALID;
  * ERROR_NOT_FOUND: no such provider. */
 enum error external_groups_read(struct api_call *call, struct mapping out[EXTERNAL_GROUPS_OF_ONE],
-                                size_t *n) MUST_USE;
+                                size_t *n);
 
 #endif

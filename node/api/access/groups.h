@@ -22,7 +22,7 @@ struct catalog_txn;
 
 /* All groups as GET shows them. The caller owns the list. */
 json_t *groups_export(struct catalog_txn *txn);
-enum error group_put(struct api_call *call) MUST_USE;
-enum error group_delete(struct api_call *call) MUST_USE;
+enum error group_put(struct api_call *call);
+enum error group_delete(struct api_call *call);
 
 #endif

@@ -27,7 +27,7 @@ struct catalog_txn;
 
 /* In the form of a PUT, without secrets. The caller owns the list. */
 json_t *issuers_export(struct catalog_txn *txn);
-enum error issuer_put(struct api_call *call) MUST_USE;
-enum error issuer_delete(struct api_call *call) MUST_USE;
+enum error issuer_put(struct api_call *call);
+enum error issuer_delete(struct api_call *call);
 
 #endif

@@ -26,6 +26,6 @@ struct catalog_txn;
 json_t *links_export(struct catalog_txn *txn);
 /* Also finds links that are not listed. NULL: there is none. */
 json_t *link_find(struct catalog_txn *txn, struct bytes name);
-enum error link_put(struct api_call *call) MUST_USE;
+enum error link_put(struct api_call *call);
 
 #endif

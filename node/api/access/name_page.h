@@ -18,6 +18,6 @@ struct api_call;
 /* Set the answer to {key: [...]}, with what show makes of each name in the table (NULL: skip it).
  * ERROR_INVALID: the query is malformed. */
 enum error name_page_view(struct api_call *call, enum table table, const char *key,
-                          json_t *(*show)(struct api_call *call, struct bytes name)) MUST_USE;
+                          json_t *(*show)(struct api_call *call, struct bytes name));
 
 #endif

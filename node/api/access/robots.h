@@ -27,7 +27,7 @@ struct catalog_txn;
 json_t *robots_export(struct catalog_txn *txn);
 /* A file can also change a robot. Nobody learns the key of one that it creates: `caisson robot
  * rotate` gives the first. */
-enum error robot_put(struct api_call *call) MUST_USE;
-enum error robot_delete(struct api_call *call) MUST_USE;
+enum error robot_put(struct api_call *call);
+enum error robot_delete(struct api_call *call);
 
 #endif

@@ -15,9 +15,9 @@ struct worker;
 /* life_ms: how long the note is valid. ERROR_UNAVAILABLE: the node does not know its cluster
  * yet. */
 enum error sealed_note_write(struct worker *worker, const char *purpose, const json_t *note,
-                             uint64_t life_ms, struct buffer *out) MUST_USE;
+                             uint64_t life_ms, struct buffer *out);
 /* The caller releases *out (json_decref). ERROR_INVALID: not sealed by this cluster, or expired. */
 enum error sealed_note_read(struct worker *worker, const char *purpose, struct bytes text,
-                            json_t **out) MUST_USE;
+                            json_t **out);
 
 #endif

@@ -95,7 +95,7 @@ void sign_on_accept(struct sign_on *login, const json_t *tokens, const char *non
 /* Add the random texts of a new login to its note, which must also get "callback", our URL. */
 void sign_on_make_secrets(json_t *note);
 /* The address at the issuer to send the browser to. The caller releases it, even after an error. */
-enum error sign_on_page(struct sign_on *login, struct buffer *address, struct reason *why) MUST_USE;
+enum error sign_on_page(struct sign_on *login, struct buffer *address, struct reason *why);
 /* Ask for the tokens that belong to a code. */
 void sign_on_redeem(struct sign_on *login, const char *code, issuer_client_cb cb);
 /* Add the PKCE challenge for the verifier in the login's note to the form. */

@@ -413,7 +413,7 @@ static void post_code_body(struct exchange *exchange, struct bytes bytes)
         error = error != OK ? error : keys_check_limits(body, &why);
     }
     if (error == OK) {
-        (void)fail(&why, ERROR_INVALID, "this code is not valid or has expired: log in again");
+        reason_set(&why, "this code is not valid or has expired: log in again");
         error = sealed_note_read(exchange_worker(exchange), FOR_CODE,
                                  json_member_bytes(body, "code"), &note);
     }

@@ -207,7 +207,7 @@ static void post_body(struct exchange *exchange, struct bytes bytes)
         return;
     }
     if (error == OK) {
-        (void)fail(&why, ERROR_INVALID, "this login took too long: log in again");
+        reason_set(&why, "this login took too long: log in again");
         error = sealed_note_read(exchange_worker(exchange), FOR_DEVICE, device, &note);
     }
     if (error == OK) {

@@ -17,6 +17,6 @@ void sign_on_answer_failure(struct exchange *exchange, enum error error, const s
  * owns it. */
 json_t *sign_on_take_failure(struct exchange *exchange);
 /* ERROR_DENIED if this browser cannot get a session over this connection. */
-enum error sign_on_check_line(const struct exchange *exchange, struct reason *why) MUST_USE;
+enum error sign_on_check_line(const struct exchange *exchange, struct reason *why);
 
 #endif

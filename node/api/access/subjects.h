@@ -24,11 +24,10 @@ extern const struct route routes_subjects[];
 /* --- for all kinds of subjects ---------------------------------------------------------------- */
 
 /* A step that checks the name of a robot or an identity provider. */
-enum error subject_check_name(struct api_call *call) MUST_USE;
+enum error subject_check_name(struct api_call *call);
 /* Pack "bindings" and "deny" of the body as one list. A member that is omitted stays as in old.
  * ERROR_INVALID. */
-enum error subject_read_grants(struct api_call *call, struct bytes old,
-                               struct buffer *out) MUST_USE;
+enum error subject_read_grants(struct api_call *call, struct bytes old, struct buffer *out);
 /* Add "deny" to the object if the packed grants have any refusals. */
 void subject_show_deny(json_t *object, struct bytes grants);
 /* Add "inherited": {"grants", "deny"} to an item of a list, if the subject has any through groups
@@ -43,6 +42,6 @@ bool subject_has_password(struct catalog_txn *txn, struct bytes text);
 
 /* A list of one object, which the caller owns. */
 json_t *everybody_export(struct catalog_txn *txn);
-enum error everybody_put(struct api_call *call) MUST_USE;
+enum error everybody_put(struct api_call *call);
 
 #endif

@@ -28,7 +28,7 @@ struct catalog_txn;
 
 /* All rules as GET shows them. The caller owns the list. */
 json_t *trust_rules_export(struct catalog_txn *txn);
-enum error trust_put(struct api_call *call) MUST_USE;
-enum error trust_delete(struct api_call *call) MUST_USE;
+enum error trust_put(struct api_call *call);
+enum error trust_delete(struct api_call *call);
 
 #endif

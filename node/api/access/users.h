@@ -30,8 +30,8 @@ struct catalog_txn;
 json_t *users_export(struct catalog_txn *txn);
 /* Also finds users that are not listed. NULL: there is none. */
 json_t *user_find(struct catalog_txn *txn, struct bytes name);
-enum error user_put(struct api_call *call) MUST_USE;
-enum error user_delete(struct api_call *call) MUST_USE;
+enum error user_put(struct api_call *call);
+enum error user_delete(struct api_call *call);
 
 /* --- for robots and links: the account of a robot is a user's --------------------------------- */
 
@@ -43,6 +43,6 @@ bool account_is_listed(struct catalog_txn *txn, const struct user_record *user);
 /* The users or the robots that are settings. */
 json_t *account_list(struct catalog_txn *txn, bool wants_robots);
 /* user_put() for either kind. is_robot only matters for files, which must not confuse the two. */
-enum error account_put(struct api_call *call, bool is_robot) MUST_USE;
+enum error account_put(struct api_call *call, bool is_robot);
 
 #endif

@@ -18,7 +18,7 @@ extern const struct route routes_bucket_runs[]; /* /verify, /prune and /take-ove
 
 /* For files of settings (node/api/config/kinds.h). */
 json_t *buckets_export(struct catalog_txn *txn);
-enum error bucket_put(struct api_call *call) MUST_USE;
+enum error bucket_put(struct api_call *call);
 
 /* Are the settings in body valid, and for a new place that must be claimed before bucket_put()? */
 bool bucket_needs_claim(struct catalog_txn *txn, json_t *body);

@@ -24,6 +24,6 @@ struct bucket_settings {
 
 /* ERROR_INVALID with a sentence. Ignores the member "state". */
 enum error bucket_settings_read(const json_t *object, struct bucket_settings *out,
-                                struct reason *why) MUST_USE;
+                                struct reason *why);
 
 #endif

@@ -30,16 +30,16 @@ extern const struct route routes_members[];
 extern const struct route routes_member_update[];
 
 /* Finds the member that the path of the call names, or returns ERROR_NOT_FOUND. */
-enum error member_of_call(struct api_call *call, struct member_record *out) MUST_USE;
+enum error member_of_call(struct api_call *call, struct member_record *out);
 /* Returns ERROR_BUSY if this node would reach no majority of the voters once the member has gained
  * (will_vote) or lost its vote. */
 enum error member_check_quorum(struct api_call *call, const struct member_record *member,
-                               bool will_vote) MUST_USE;
+                               bool will_vote);
 /* Find a member by its name, or its id in 16 hex digits. Borrowed from the transaction. */
 bool member_find(struct catalog_txn *txn, struct bytes wanted, struct member_record *out);
 /* For a request to the member with this name or id. True: that is this node, and the caller
  * answers. Otherwise the request is forwarded, at most once, or answered with 404. */
-bool member_route(struct exchange *exchange, struct bytes wanted) MUST_USE;
+[[nodiscard]] bool member_route(struct exchange *exchange, struct bytes wanted);
 
 /* Transfer of leadership on request. Ends with a row of zeros.
  *

@@ -132,7 +132,7 @@ static void knock_closed(struct stream *knock, enum error error, const char *tex
     struct reason why;
 
     if (error != OK && contact->port == PORT_CLIENTS) { /* Only this node knows the address. */
-        (void)fail(&why, error, "%s: %s", knock->address, text);
+        reason_set(&why, "%s: %s", knock->address, text);
         text = why.text;
     }
     probe_done(contact, error != OK ? text : NULL);

@@ -409,7 +409,7 @@ static void warn_of_last_copies(struct joining *joining)
     }
     catalog_read_end(&txn);
     if (n > 0) {
-        (void)fail(&joining->warning, ERROR_NOT_FOUND,
+        reason_set(&joining->warning,
                    "the replaced %s had the only copy of %llu blob%s. Unless the new node has its "
                    "files, `caisson status` will list the images as lost. If the old disk still "
                    "exists, do not empty it: run `caisson cluster join --keep-content` for it, "

@@ -65,8 +65,7 @@ static void publish_kinship(struct other_cluster *search)
     struct data_state data_state = {.directory = "DIR"};
     struct reason finding, warning;
 
-    (void)fail(&finding, ERROR_FOREIGN, "%s is %s the address of %s",
-               search->call.worker->self->name,
+    reason_set(&finding, "%s is %s the address of %s", search->call.worker->self->name,
                is_unrelated ? "stranded: an unrelated cluster runs at"
                             : "shut out: its cluster has gone on without it, at",
                search->name);

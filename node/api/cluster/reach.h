@@ -21,6 +21,6 @@ bool reach_awaits_running(const struct roll_call *call, const struct consensus_s
 /* ERROR_UNAVAILABLE names the first member that is running, but for which one way fails. Earlier
  * versions cannot call back: it is enough that they answer. log: NULL if all count as running. */
 enum error reach_judge(const struct roll_call *call, const struct consensus_status *log,
-                       struct reason *why) MUST_USE;
+                       struct reason *why);
 
 #endif

@@ -23,7 +23,7 @@ struct catalog_txn;
 /* For files of settings (node/api/config/kinds.h). A file never changes the roles of sites. */
 json_t *sites_export(struct catalog_txn *txn);
 json_t *site_find_active(struct catalog_txn *txn, struct bytes name);
-enum error site_put(struct api_call *call) MUST_USE;
-enum error site_remove(struct api_call *call) MUST_USE;
+enum error site_put(struct api_call *call);
+enum error site_remove(struct api_call *call);
 
 #endif

@@ -39,8 +39,7 @@ struct config_plan {
  * unchanged. prune: remove objects that are not in their list. Errors such as ERROR_INVALID name
  * the object. Release *out in any case. */
 enum error config_plan_make(struct catalog_txn *txn, const json_t *wanted, bool prune,
-                            struct bytes actor, struct config_plan *out,
-                            struct reason *why) MUST_USE;
+                            struct bytes actor, struct config_plan *out, struct reason *why);
 void config_plan_release(struct config_plan *plan);
 /* [{"kind", "name", "action", "before", "after"}], one for each step. before and after contain only
  * members that differ, and no secrets. as_documents: spelled as in files, and without defaults. */

@@ -11,7 +11,7 @@
 struct api_call;
 
 /* The view of GET /api/v1/unmatched-patterns. */
-enum error unmatched_list(struct api_call *call) MUST_USE;
+enum error unmatched_list(struct api_call *call);
 
 /* A sentence for each quota, retention rule or other protective setting that applies to the
  * repository `from`, but not to `to`. The caller owns the list. */

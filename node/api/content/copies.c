@@ -143,7 +143,7 @@ static void find_warning(struct worker *worker, const struct replication_setting
 
     if (setting->write_quorum > before->write_quorum && setting->write_quorum <= n_members &&
         setting->write_quorum > n_up) {
-        (void)fail(warning, ERROR_INVALID,
+        reason_set(warning,
                    "only %zu of the %zu nodes are up, so every push that waits for %u copies would "
                    "be refused",
                    n_up, n_members, setting->write_quorum);
@@ -181,7 +181,7 @@ static void find_lack_of_room(struct api_call *call, struct bytes glob, unsigned
             placement_count_far(&placement, &one->member.id, 1) == 0 && share > cached + room) {
             byte_size_format(share - cached, needed);
             byte_size_format(room, left);
-            (void)fail(warning, ERROR_INVALID,
+            reason_set(warning,
                        "up to %s would move from the bucket back to each node, but one node has "
                        "room for only %s",
                        needed, left);

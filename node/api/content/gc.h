@@ -69,22 +69,22 @@ json_t *gc_untagged_json(struct catalog_txn *txn, uint64_t now_ms,
                          const struct gc_preview_options *options,
                          struct gc_wait waits[GC_WAIT_REASONS]);
 /* The step of GET /api/v1/gc/why/{digest}. */
-enum error gc_why_get(struct api_call *call) MUST_USE;
+enum error gc_why_get(struct api_call *call);
 
 /* --- gc_settings.c ---------------------------------------------------------------------------- */
 
 #define GC_FOREVER "forever" /* In place of a duration. */
 
-enum error gc_settings_put(struct api_call *call) MUST_USE;
-enum error gc_untagged_delete(struct api_call *call) MUST_USE;
+enum error gc_settings_put(struct api_call *call);
+enum error gc_untagged_delete(struct api_call *call);
 /* {"audit": "365d", "tag_history": "forever", ...}; the caller owns it. */
 json_t *gc_history_json(struct history_lifetimes lifetimes);
 /* For files of settings (node/api/config/kinds.h). */
 json_t *gc_grace_export(struct catalog_txn *txn);
-enum error gc_grace_put(struct api_call *call) MUST_USE;
+enum error gc_grace_put(struct api_call *call);
 json_t *gc_untagged_export(struct catalog_txn *txn);
-enum error gc_untagged_put(struct api_call *call) MUST_USE;
+enum error gc_untagged_put(struct api_call *call);
 json_t *gc_history_export(struct catalog_txn *txn);
-enum error gc_history_put(struct api_call *call) MUST_USE;
+enum error gc_history_put(struct api_call *call);
 
 #endif

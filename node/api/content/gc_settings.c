@@ -35,7 +35,7 @@ static enum error write_grace(struct api_call *call, const char *place, uint64_t
     enum error error;
 
     if (ms < USUAL_MIN_MS) {
-        (void)fail(&warning, ERROR_INVALID,
+        reason_set(&warning,
                    "with a lease of less than 10m, blobs are deleted before their manifest "
                    "arrives, and pushes fail: set at least 10m");
     }
@@ -54,7 +54,7 @@ static enum error write_lifetime(struct api_call *call, const char *place, struc
     enum error error;
 
     if (ms > 0 && ms < USUAL_MIN_MS) {
-        (void)fail(&warning, ERROR_INVALID,
+        reason_set(&warning,
                    "if untagged manifests are kept for less than 10m, images can be deleted while "
                    "they are pushed or pulled by digest: set at least 10m");
     }

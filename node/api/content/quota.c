@@ -97,12 +97,12 @@ static void find_warning(struct catalog_txn *txn, struct bytes glob, const struc
         return;
     }
     if (quota->max_bytes < IMAGE_MIN) {
-        (void)fail(warning, ERROR_INVALID,
+        reason_set(warning,
                    "no image fits into %llu bytes, so every push would be refused: give --bytes a "
                    "unit, such as 500GiB",
                    (unsigned long long)quota->max_bytes);
     } else if (quota->max_tags == 0) {
-        (void)fail(warning, ERROR_INVALID, "with a limit of 0 tags, every push would be refused");
+        reason_set(warning, "with a limit of 0 tags, every push would be refused");
     }
 }
 

@@ -28,10 +28,10 @@ struct catalog_txn;
 
 /* For files of settings (node/api/config/kinds.h). */
 json_t *copies_export(struct catalog_txn *txn);
-enum error copies_put(struct api_call *call) MUST_USE;
-enum error copies_delete(struct api_call *call) MUST_USE;
+enum error copies_put(struct api_call *call);
+enum error copies_delete(struct api_call *call);
 json_t *quotas_export(struct catalog_txn *txn);
-enum error quota_put(struct api_call *call) MUST_USE;
-enum error quota_delete(struct api_call *call) MUST_USE;
+enum error quota_put(struct api_call *call);
+enum error quota_delete(struct api_call *call);
 
 #endif

@@ -24,10 +24,10 @@ struct catalog_txn;
 
 /* For files of settings (node/api/config/kinds.h). */
 json_t *webhooks_export(struct catalog_txn *txn);
-enum error webhook_put(struct api_call *call) MUST_USE;
-enum error webhook_delete(struct api_call *call) MUST_USE;
+enum error webhook_put(struct api_call *call);
+enum error webhook_delete(struct api_call *call);
 void webhook_conceal(struct catalog_txn *txn, struct bytes name, json_t *object);
 /* What can be said of such an object without a cluster. ERROR_INVALID. */
-enum error webhook_lint(const json_t *object, struct reason *why) MUST_USE;
+enum error webhook_lint(const json_t *object, struct reason *why);
 
 #endif

@@ -33,7 +33,7 @@ struct catalog_txn;
 
 /* [{"name", "key"}]: of other clusters. The caller owns the list. */
 json_t *signing_keys_export(struct catalog_txn *txn);
-enum error signing_key_put(struct api_call *call) MUST_USE;
-enum error signing_key_delete(struct api_call *call) MUST_USE;
+enum error signing_key_put(struct api_call *call);
+enum error signing_key_delete(struct api_call *call);
 
 #endif

@@ -100,11 +100,10 @@ json_t *form_value_read(const struct form_kind *kind, const struct form_field *f
  * because the type decides which keys are valid. ERROR_INVALID with a sentence that begins with the
  * gate's place. */
 enum error form_check_gate_types(const struct form_kind *kind, const json_t *document,
-                                 struct reason *why) MUST_USE;
+                                 struct reason *why);
 /* Check the keys of a document and the types of its values. ERROR_INVALID with a sentence that
  * begins with the key: "stages[prod].gates[soak].mni: ...". */
-enum error form_check(const struct form_kind *kind, const json_t *document,
-                      struct reason *why) MUST_USE;
+enum error form_check(const struct form_kind *kind, const json_t *document, struct reason *why);
 /* A value in a document. Both pointers are borrowed from it. */
 struct form_place {
     const json_t *parent; /* An object or a list. */
@@ -115,11 +114,11 @@ struct form_place {
  * this is also for the older forms of documents, so it ignores unknown keys. ERROR_INVALID with a
  * sentence as above, and *at. */
 enum error form_check_empty(const struct form_kind *kind, const json_t *document,
-                            struct form_place *at, struct reason *why) MUST_USE;
+                            struct form_place *at, struct reason *why);
 /* The API's object for a document in either spelling, which the caller owns. What is unknown stays,
  * for the server to judge. ERROR_INVALID: a key is there in both spellings, or a grant is none. */
 enum error form_read(const struct form_kind *kind, const json_t *document, json_t **out,
-                     struct reason *why) MUST_USE;
+                     struct reason *why);
 /* The reverse, without `kind` and without defaults. The caller owns it. */
 json_t *form_write(const struct form_kind *kind, const json_t *object);
 /* A field_spelling (base/text/field_name.h) for pipelines: maxAge is shown as max_age. */

@@ -47,10 +47,9 @@ static enum error refuse_key(const struct form_field *fields, const json_t *obje
     }
     meant = nearest_name(key, names, NULL);
     if (meant != NULL) {
-        (void)fail(why, ERROR_INVALID, "%s: unknown key; did you mean %s?", place, meant);
+        reason_set(why, "%s: unknown key; did you mean %s?", place, meant);
     } else {
-        (void)fail(why, ERROR_INVALID, "%s: unknown key; the valid keys are: %s", place,
-                   buffer_string(&all));
+        reason_set(why, "%s: unknown key; the valid keys are: %s", place, buffer_string(&all));
     }
     buffer_release(&all);
     return ERROR_INVALID;
@@ -167,10 +166,10 @@ static enum error check_gate_type(const json_t *gate, const char *place, struct 
         buffer_print(&all, "%s%s", i > 0 ? ", " : "", types[i]);
     }
     if (type[0] == '\0') {
-        (void)fail(why, ERROR_INVALID, "%s: set type to one of: %s", place, buffer_string(&all));
+        reason_set(why, "%s: set type to one of: %s", place, buffer_string(&all));
     } else {
-        (void)fail(why, ERROR_INVALID, "%s: unknown type \"%.64s\"; the valid types are: %s", place,
-                   type, buffer_string(&all));
+        reason_set(why, "%s: unknown type \"%.64s\"; the valid types are: %s", place, type,
+                   buffer_string(&all));
     }
     buffer_release(&all);
     return ERROR_INVALID;

@@ -248,7 +248,7 @@ static void layer_done(struct background_read *read, enum error error)
         return;
     }
     if (error != OK) {
-        (void)fail(&request->problem, error, "%s",
+        reason_set(&request->problem, "%s",
                    json_object_get(request->entry, "scanner") != NULL
                        ? "no node can provide the scanner's list now"
                    : error == ERROR_DENIED
@@ -304,9 +304,9 @@ static void read_layer(struct request *request, json_t *entry)
         return;
     }
     if (claimed <= 0) {
-        (void)fail(&request->problem, ERROR_INVALID, "it is empty");
+        reason_set(&request->problem, "it is empty");
     } else {
-        (void)fail(&request->problem, ERROR_TOO_LARGE,
+        reason_set(&request->problem,
                    "it is too large: one request reads at most %zu MiB of attachments",
                    EVIDENCE_BLOB_MAX >> 20);
     }

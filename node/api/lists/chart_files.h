@@ -20,7 +20,7 @@ struct worker;
  * a chart. ERROR_INVALID with a sentence: the archive may not be pulled, or is too large. */
 enum error chart_archive_find(struct worker *worker, struct catalog_txn *txn,
                               struct bytes repository, const struct manifest_record *manifest,
-                              struct pullable *out, struct reason *why) MUST_USE;
+                              struct pullable *out, struct reason *why);
 
 /* Append at most the first max bytes of the chart's own README to out, which must have room for
  * them. The READMEs of subcharts are ignored. *is_plain is set if the file is not Markdown. The
@@ -30,9 +30,9 @@ enum error chart_archive_find(struct worker *worker, struct catalog_txn *txn,
  * ERROR_NOT_FOUND: the archive was read to its end and has no README. ERROR_INVALID, with a
  * sentence: the archive is damaged or too large. After an error, out may hold a part of a file. */
 enum error chart_readme_read(struct bytes archive, size_t max, struct buffer *out, bool *is_plain,
-                             struct reason *why) MUST_USE;
+                             struct reason *why);
 /* The same for the chart's own values.yaml. */
 enum error chart_values_read(struct bytes archive, size_t max, struct buffer *out,
-                             struct reason *why) MUST_USE;
+                             struct reason *why);
 
 #endif

@@ -27,7 +27,7 @@ static void unpack_values(struct background_read *read, struct buffer *content)
     buffer_init(&text, VALUES_MAX + 1); /* The last byte shows that there is more. */
     state->error = chart_values_read(buffer_view(content), VALUES_MAX + 1, &text, &state->why);
     if (state->error == ERROR_NOT_FOUND) {
-        (void)fail(&state->why, ERROR_NOT_FOUND, "the chart has no values.yaml");
+        reason_set(&state->why, "the chart has no values.yaml");
     } else if (state->error == OK) {
         call->content_type = "application/json";
         buffer_init(&call->content, ANSWER_MAX);

@@ -19,6 +19,6 @@ struct chart_values {
 };
 
 /* Its view. */
-enum error chart_values_get(struct api_call *call) MUST_USE;
+enum error chart_values_get(struct api_call *call);
 
 #endif

@@ -47,7 +47,7 @@ struct findings_search {
 /* In a long view, with the search as its state and the query set: take the next step. False: the
  * view must return OK, and will be called again. True: the list is ready, the most urgent first. It
  * ends early after query.n findings, or a few seconds. */
-bool findings_step(struct api_call *call) MUST_USE;
+[[nodiscard]] bool findings_step(struct api_call *call);
 /* The schema SearchCoverage of docs/openapi.yaml, for the images that the search has passed. The
  * caller owns it. */
 json_t *findings_coverage_json(const struct findings_search *search);
@@ -58,6 +58,6 @@ void findings_release_search(void *state);
 void findings_sort(json_t *list);
 
 /* The step of GET /api/v1/findings. */
-enum error findings_get(struct api_call *call) MUST_USE;
+enum error findings_get(struct api_call *call);
 
 #endif

@@ -24,7 +24,7 @@ struct image_view {
  * does not support the platform. After OK, call image_view_release(). */
 enum error image_view_make(struct catalog_txn *txn, struct bytes repository,
                            const struct digest *digest, struct bytes platform,
-                           struct image_view *out, struct reason *why) MUST_USE;
+                           struct image_view *out, struct reason *why);
 void image_view_release(struct image_view *view);
 /* Only the "commit" of that document, which the caller owns. *platforms gets the names of an
  * index's platforms as the keys of an object, which the caller owns too, or NULL for an unknown

@@ -15,23 +15,23 @@ extern const struct route routes_lists[];
 /* --- steps (node/api/operation.h) ------------------------------------------------------------- */
 
 /* The images of a pipeline, with the newest tag and incoming promotions for each stage. */
-enum error board_get(struct api_call *call) MUST_USE;
+enum error board_get(struct api_call *call);
 /* The charts that the caller may pull, in all repositories, or in one and those below it, in the
  * format for `helm repo add`. May wait for the remotes of a virtual repository. Its state is a
  * json_t *, for charts_release(). */
-enum error charts_get(struct api_call *call) MUST_USE;
+enum error charts_get(struct api_call *call);
 void charts_release(void *state);
 /* The images whose digest begins with some digits. */
-enum error digests_get(struct api_call *call) MUST_USE;
+enum error digests_get(struct api_call *call);
 /* The images of a repository, also those without a tag. */
-enum error images_get(struct api_call *call) MUST_USE;
+enum error images_get(struct api_call *call);
 /* Repositories, all or by folder, in several orders. */
-enum error repositories_get(struct api_call *call) MUST_USE;
+enum error repositories_get(struct api_call *call);
 /* Find images by tag, digest, commit, repository or vulnerability. Its state is a struct
  * findings_search. */
-enum error search_get(struct api_call *call) MUST_USE;
+enum error search_get(struct api_call *call);
 /* The space that repositories use, alone and together. */
-enum error usage_get(struct api_call *call) MUST_USE;
+enum error usage_get(struct api_call *call);
 
 /* --- handlers --------------------------------------------------------------------------------- */
 

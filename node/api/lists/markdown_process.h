@@ -18,6 +18,6 @@
  *
  * ERROR_INVALID: the parser exceeded a limit or crashed on this text, and would do so again.
  * ERROR_UNAVAILABLE: the child could not run or was killed, so a later attempt may succeed. */
-enum error markdown_parse_apart(struct bytes text, json_t **out, struct reason *why) MUST_USE;
+enum error markdown_parse_apart(struct bytes text, json_t **out, struct reason *why);
 
 #endif

@@ -28,7 +28,7 @@ enum error page_order(struct api_call *call, const char *const *names, size_t *o
     for (size_t i = 0; names[i] != NULL; i++) {
         buffer_print(&list, "%s%s", i > 0 ? ", " : "", names[i]);
     }
-    (void)fail(call->why, ERROR_INVALID, "order must be one of %s", buffer_string(&list));
+    reason_set(call->why, "order must be one of %s", buffer_string(&list));
     buffer_release(&list);
     return ERROR_INVALID;
 }

@@ -21,14 +21,13 @@ struct page {
     uint64_t n;
 };
 /* These three are for steps, and fail with ERROR_INVALID. */
-enum error page_read(struct api_call *call, uint64_t n_default, uint64_t n_max,
-                     struct page *out) MUST_USE;
+enum error page_read(struct api_call *call, uint64_t n_default, uint64_t n_max, struct page *out);
 /* Find the index of ?order= in names, which ends with NULL; the first is the default. */
-enum error page_order(struct api_call *call, const char *const *names, size_t *out) MUST_USE;
+enum error page_order(struct api_call *call, const char *const *names, size_t *out);
 /* Refuse ?last=. */
-enum error page_invalid(struct api_call *call) MUST_USE;
+enum error page_invalid(struct api_call *call);
 /* ERROR_REPOSITORY_UNKNOWN, for the list of a repository with this valid name. */
-enum error repository_unknown(struct api_call *call, struct bytes named) MUST_USE;
+enum error repository_unknown(struct api_call *call, struct bytes named);
 
 /* Convert a position to text, "1766567890123:dev/web", and back. False: malformed. */
 json_t *place_json(const struct newest_place *place);

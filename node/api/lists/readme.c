@@ -166,7 +166,7 @@ static void find_attached(struct search *search, struct bytes tag, const struct 
         }
     }
     if (is_better(too_large, best) && request->attachment_problem.text[0] == '\0') {
-        (void)fail(&request->attachment_problem, ERROR_TOO_LARGE,
+        reason_set(&request->attachment_problem,
                    "the README that is attached to " BYTES_FMT
                    " is larger than the limit of %zu MiB",
                    BYTES_ARG(tag), README_FILE_MAX >> 20);

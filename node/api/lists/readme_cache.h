@@ -22,8 +22,8 @@ struct readme {
 };
 
 /* Copies a cached result to out, whose buffer the caller releases. False: there is none. */
-bool readme_cache_find(const struct digest *digest, enum readme_kind kind,
-                       struct readme *out) MUST_USE;
+[[nodiscard]] bool readme_cache_find(const struct digest *digest, enum readme_kind kind,
+                                     struct readme *out);
 /* Makes the result for the content with this digest, and caches it. This blocks for up to a few
  * seconds, so call it on a background thread. The caller releases out's buffer. */
 void readme_make(const struct digest *digest, enum readme_kind kind, struct bytes content,

@@ -18,6 +18,6 @@ struct sbom_state {
     bool is_loaded;
 };
 
-enum error sbom_get(struct api_call *call) MUST_USE;
+enum error sbom_get(struct api_call *call);
 
 #endif

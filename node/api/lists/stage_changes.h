@@ -52,8 +52,8 @@ struct stage_changes {
 
 /* The views of GET /environments/{stage}/changes and GET /promotions/{id}/changes, and their
  * state_release. */
-enum error stage_changes_get(struct api_call *call) MUST_USE;
-enum error promotion_changes_get(struct api_call *call) MUST_USE;
+enum error stage_changes_get(struct api_call *call);
+enum error promotion_changes_get(struct api_call *call);
 void stage_changes_release(void *state);
 
 /* --- for the files stage_changes_*.c ---------------------------------------------------------- */

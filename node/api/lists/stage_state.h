@@ -98,7 +98,7 @@ struct stage_listing {
 };
 
 /* The view. Its state is a struct stage_listing, for stage_images_release(). */
-enum error stage_images_get(struct api_call *call) MUST_USE;
+enum error stage_images_get(struct api_call *call);
 void stage_images_release(void *state);
 
 #endif

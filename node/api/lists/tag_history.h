@@ -9,7 +9,6 @@ struct page;
 
 /* For GET /repositories/{name}/tags?tag=&history=true: add a page of the images that the tag has
  * named to the answer, newest first. ERROR_INVALID. */
-enum error tag_history_add(struct api_call *call, struct bytes tag,
-                           const struct page *page) MUST_USE;
+enum error tag_history_add(struct api_call *call, struct bytes tag, const struct page *page);
 
 #endif

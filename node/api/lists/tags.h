@@ -16,7 +16,7 @@ struct tags_state {
 };
 
 /* The tags of a repository with their images, or its images with their tags. */
-enum error tags_get(struct api_call *call) MUST_USE;
+enum error tags_get(struct api_call *call);
 /* Its state_release. */
 void tags_release(void *data);
 

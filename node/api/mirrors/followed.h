@@ -16,7 +16,7 @@ struct exchange;
 
 /* A view: the receipt of another cluster's promotion, as that cluster signed it. ERROR_NOT_FOUND,
  * ERROR_DENIED. */
-enum error followed_receipt_get(struct api_call *call) MUST_USE;
+enum error followed_receipt_get(struct api_call *call);
 /* The contents of an image's receipts: [{"promotion", "remote", "cluster", "key", "known_key",
  * "pipeline", "to", "requester", "reason", "committed", "approvals": [{"actor", "decision",
  * "comment", "time"}]}]. known_key: the name of the key, null if no administrator has added it

@@ -30,7 +30,7 @@ json_t *mirrors_export(struct catalog_txn *txn);
 /* A copy of the settings, which the caller owns, with the remotes that they omit although a mirror
  * follows another cluster by them. */
 json_t *mirrors_with_remotes(struct catalog_txn *txn, const json_t *settings);
-enum error mirror_put(struct api_call *call) MUST_USE;
-enum error mirror_delete(struct api_call *call) MUST_USE;
+enum error mirror_put(struct api_call *call);
+enum error mirror_delete(struct api_call *call);
 
 #endif

@@ -28,13 +28,12 @@ struct mirror_body {
  * with it; NULL: use the catalog's. ERROR_INVALID with a sentence; ERROR_CONFLICT: the remote of
  * this name is another registry. Release *out with mirror_body_release(), also after an error. */
 enum error mirror_body_read(struct catalog_txn *txn, struct bytes name, const json_t *body,
-                            const json_t *made, struct mirror_body *out,
-                            struct reason *why) MUST_USE;
+                            const json_t *made, struct mirror_body *out, struct reason *why);
 void mirror_body_release(struct mirror_body *body);
 /* The body of the remote of a mirror that follows a cluster. ERROR_CONFLICT as above. The caller
  * owns *out, also after an error. */
 enum error mirror_followed_remote(struct catalog_txn *txn, struct bytes name, const json_t *body,
-                                  json_t **out, struct reason *why) MUST_USE;
+                                  json_t **out, struct reason *why);
 /* The reverse of mirror_body_read(), with "name". The caller owns it. */
 json_t *mirror_body_write(struct catalog_txn *txn, const struct mirror_record *mirror);
 

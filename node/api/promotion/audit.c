@@ -325,7 +325,7 @@ static enum error check_action(struct api_call *call, struct bytes action)
     call->detail = json_pack("{s:o}", "actions", actions_json());
     buffer_init(&near, 448);
     list_near(name, &near);
-    (void)fail(call->why, ERROR_INVALID, "there is no action %s%s%s%s; the actions are %s", name,
+    reason_set(call->why, "there is no action %s%s%s%s; the actions are %s", name,
                meant != NULL ? " (did you mean " : "", meant != NULL ? meant : "",
                meant != NULL ? "?)" : "", buffer_string(&near));
     buffer_release(&near);

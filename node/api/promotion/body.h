@@ -40,8 +40,7 @@ struct promotion_body {
 #define PROMOTION_WAIT_MAX_MS 60000
 
 /* ERROR_INVALID with a sentence that names the place; ERROR_TOO_LARGE. Release *out in any case. */
-enum error promotion_body_parse(struct bytes json, struct promotion_body *out,
-                                struct reason *why) MUST_USE;
+enum error promotion_body_parse(struct bytes json, struct promotion_body *out, struct reason *why);
 /* Change the name of an item's source; the body stores a copy. */
 void promotion_body_rename(struct promotion_body *body, size_t item, struct bytes source);
 void promotion_body_release(struct promotion_body *body);

@@ -328,8 +328,7 @@ static void create_body_cb(struct exchange *exchange, struct bytes text)
         return;
     }
     if (exchange_header(exchange, "Idempotency-Key").size > PROMOTION_KEY_MAX) {
-        (void)fail(&why, ERROR_INVALID, "Idempotency-Key is longer than %d bytes",
-                   PROMOTION_KEY_MAX);
+        reason_set(&why, "Idempotency-Key is longer than %d bytes", PROMOTION_KEY_MAX);
         promotion_call_fail(call, ERROR_INVALID, &why);
         return;
     }

@@ -75,7 +75,7 @@ static void decision_applied(struct promotion_call *call, enum error error,
     } else if (decided.status != OK) {
         struct reason why = {""};
 
-        (void)fail(&why, decided.status, "%.*s", BYTES_ARG(decided.text));
+        reason_set(&why, "%.*s", BYTES_ARG(decided.text));
         if (decided.status == ERROR_NOT_ELIGIBLE && call->is_approval) {
             explain_refusal(call, decided.id, &why);
         }

@@ -10,6 +10,6 @@ struct api_call;
  * the quarantines that stop promotions of that image. It includes holds that the list hides, whose
  * ids a refused promotion shows too. A stage that the caller does not see adds nothing.
  * ERROR_DIGEST: the digest is malformed. */
-enum error hold_covering_add(struct api_call *call) MUST_USE;
+enum error hold_covering_add(struct api_call *call);
 
 #endif

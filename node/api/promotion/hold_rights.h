@@ -26,11 +26,11 @@ bool hold_may_lift(const struct exchange *exchange, struct catalog_txn *txn,
                    const struct hold *hold);
 /* Returns ERROR_DENIED, or for an administrator of the cluster ERROR_NOT_FOUND if there is no such
  * hold. Returns ERROR_UNAVAILABLE while the caller's directory does not respond. */
-enum error hold_check_lift(struct api_call *call, struct bytes id) MUST_USE;
+enum error hold_check_lift(struct api_call *call, struct bytes id);
 /* A step that refuses callers who administer nothing, with the same errors. */
-enum error hold_check_caller(struct api_call *call) MUST_USE;
+enum error hold_check_caller(struct api_call *call);
 /* Checks the scope of a new hold, and sets its is_of_team. Returns ERROR_DENIED. */
-enum error hold_check_new(struct api_call *call, struct hold *hold) MUST_USE;
+enum error hold_check_new(struct api_call *call, struct hold *hold);
 
 /* The patterns of the caller's grants and limits that the caller administers in full, as a new list
  * of strings. */

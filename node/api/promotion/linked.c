@@ -188,7 +188,7 @@ static json_t *result_json(struct exchange *exchange, const struct promotion_res
     if (result->status == OK) {
         return json_pack("{s:b}", "is_recorded", true);
     }
-    (void)fail(&why, result->status, BYTES_FMT, BYTES_ARG(result->text));
+    reason_set(&why, BYTES_FMT, BYTES_ARG(result->text));
     promotion_hide_refusal(exchange, result->id, result->status, &why);
     remedy_respell_in_error(why.text, shown, sizeof shown);
     return json_pack("{s:b, s:s, s:o}", "is_recorded", false, "code",

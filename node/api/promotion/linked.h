@@ -41,7 +41,7 @@ struct linked_call {
 
 /* Set call->linked for a request with a list of stages. Returns ERROR_UNSUPPORTED if the cluster's
  * feature level is too low. */
-enum error linked_call_begin_create(struct promotion_call *call, struct reason *why) MUST_USE;
+enum error linked_call_begin_create(struct promotion_call *call, struct reason *why);
 /* Write the command that creates the promotions, with new ids. key: the idempotency key. */
 void linked_call_write_create(const struct promotion_call *call, const struct command_id *id,
                               struct bytes key, struct buffer *out);
@@ -49,15 +49,14 @@ void linked_call_write_create(const struct promotion_call *call, const struct co
 /* Set call->linked if the decision about this promotion lists linked ones. Returns ERROR_INVALID,
  * or ERROR_NOT_FOUND for one that is not linked or that the caller may not see. */
 enum error linked_call_begin_decision(struct promotion_call *call,
-                                      const struct promotion *promotion,
-                                      struct reason *why) MUST_USE;
+                                      const struct promotion *promotion, struct reason *why);
 /* Write the command of the decision. plan_hash: the plan of the promotion in the path. */
 void linked_call_write_decision(const struct promotion_call *call, const struct command_id *id,
                                 const struct digest *plan_hash, struct buffer *out);
 /* Keep the results of that command. *out borrows from body, and is the result for the promotion in
  * the path. In a dry run, it is the first refusal, if there is any. Returns ERROR_INVALID. */
 enum error linked_call_read_results(struct promotion_call *call, struct bytes body,
-                                    struct promotion_result *out) MUST_USE;
+                                    struct promotion_result *out);
 
 /* The index of the promotion that any call has reached. */
 size_t linked_call_index(const struct promotion_call *call);

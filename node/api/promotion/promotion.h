@@ -81,32 +81,32 @@ extern const struct route routes_candidates[];
 
 /* --- steps of routes_promotion (node/api/operation.h) ----------------------------------------- */
 
-enum error pipeline_list(struct api_call *call) MUST_USE;
-enum error pipeline_get(struct api_call *call) MUST_USE;
-enum error pipeline_list_revisions(struct api_call *call) MUST_USE;
-enum error pipeline_check_name(struct api_call *call) MUST_USE;
-enum error pipeline_put(struct api_call *call) MUST_USE; /* Also for `caisson apply`. */
-enum error pipeline_put_view(struct api_call *call) MUST_USE;
-enum error pipeline_delete(struct api_call *call) MUST_USE;
+enum error pipeline_list(struct api_call *call);
+enum error pipeline_get(struct api_call *call);
+enum error pipeline_list_revisions(struct api_call *call);
+enum error pipeline_check_name(struct api_call *call);
+enum error pipeline_put(struct api_call *call); /* Also for `caisson apply`. */
+enum error pipeline_put_view(struct api_call *call);
+enum error pipeline_delete(struct api_call *call);
 /* For files of settings (node/api/config/kinds.h). */
 json_t *pipelines_export(struct catalog_txn *txn);
-enum error policy_change_get(struct api_call *call) MUST_USE;
-enum error policy_change_check_name(struct api_call *call) MUST_USE;
-enum error policy_change_post(struct api_call *call) MUST_USE;
-enum error policy_change_post_view(struct api_call *call) MUST_USE;
-enum error promotion_list(struct api_call *call) MUST_USE;
-enum error promotion_explain(struct api_call *call) MUST_USE;
+enum error policy_change_get(struct api_call *call);
+enum error policy_change_check_name(struct api_call *call);
+enum error policy_change_post(struct api_call *call);
+enum error policy_change_post_view(struct api_call *call);
+enum error promotion_list(struct api_call *call);
+enum error promotion_explain(struct api_call *call);
 void promotion_explain_answer(struct api_call *call);
-enum error receipt_make_key(struct api_call *call) MUST_USE;
-enum error receipt_get(struct api_call *call) MUST_USE;
-enum error stage_import_post(struct api_call *call) MUST_USE;
-enum error environment_get(struct api_call *call) MUST_USE;
-enum error environment_diff(struct api_call *call) MUST_USE;
-enum error environment_history(struct api_call *call) MUST_USE;
-enum error environment_lock(struct api_call *call) MUST_USE;
-enum error digest_get(struct api_call *call) MUST_USE;
-enum error audit_get(struct api_call *call) MUST_USE;
-enum error activity_get(struct api_call *call) MUST_USE;
+enum error receipt_make_key(struct api_call *call);
+enum error receipt_get(struct api_call *call);
+enum error stage_import_post(struct api_call *call);
+enum error environment_get(struct api_call *call);
+enum error environment_diff(struct api_call *call);
+enum error environment_history(struct api_call *call);
+enum error environment_lock(struct api_call *call);
+enum error digest_get(struct api_call *call);
+enum error audit_get(struct api_call *call);
+enum error activity_get(struct api_call *call);
 
 /* --- handlers of routes_promotion that wait for more than the log (call.h) -------------------- */
 
@@ -123,10 +123,10 @@ void promotion_follow(struct exchange *exchange);
 /* Load the pipeline that the query names, and find the stage of the path in it. The caller
  * starts with NULL, and releases the pipeline in any case. ERROR_INVALID, ERROR_NOT_FOUND. */
 enum error query_stage(struct api_call *call, struct pipeline **pipeline,
-                       const struct stage **stage) MUST_USE;
+                       const struct stage **stage);
 /* The instant given in the query by revision, index or at; default: now. */
 enum error query_instant(struct api_call *call, const struct pipeline *pipeline,
-                         const struct stage *stage, struct environment_instant *out) MUST_USE;
+                         const struct stage *stage, struct environment_instant *out);
 
 /* The evidence about one digest, collected from several repositories. The caller owns the lists. */
 struct digest_evidence {

@@ -20,7 +20,7 @@ struct receipt_findings {
     enum error error;
 };
 
-enum error receipt_scans_get(struct api_call *call) MUST_USE;
-enum error receipt_findings_get(struct api_call *call) MUST_USE;
+enum error receipt_scans_get(struct api_call *call);
+enum error receipt_findings_get(struct api_call *call);
 
 #endif

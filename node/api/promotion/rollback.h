@@ -20,7 +20,7 @@ struct tags_view;
  * otherwise the present. Errors as for rollback_choose() and environment_of_revision(). */
 enum error rollback_read_choice(struct api_call *call, const struct pipeline *pipeline,
                                 uint64_t seen, struct environment_part *part,
-                                struct rollback_choice *choice, json_t **out) MUST_USE;
+                                struct rollback_choice *choice, json_t **out);
 /* May the rollback touch the tag? That of a named release touches only that release's tags. */
 bool rollback_covers(struct api_call *call, const struct rollback_choice *choice,
                      const struct environment_tag *tag);
@@ -35,7 +35,7 @@ bool rollback_covers(struct api_call *call, const struct rollback_choice *choice
  * "revision_is_chosen". With ?delete_tags=true, it also has all "newer_tags". */
 enum error rollback_survey(struct api_call *call, const struct pipeline *pipeline,
                            const struct environment_part *part,
-                           const struct rollback_choice *choice, json_t **out) MUST_USE;
+                           const struct rollback_choice *choice, json_t **out);
 
 /* Describe the move of a tag that a rollback restores to the interval `then`. Adds to the object:
  *

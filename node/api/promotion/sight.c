@@ -409,7 +409,7 @@ void promotion_hide_refusal(struct exchange *exchange, struct bytes id, enum err
     catalog_read_end(&txn);
     /* Whoever may approve in a repository sees its images, so this reason is always true. */
     if (!is_shown) {
-        (void)fail(why, error,
+        reason_set(why,
                    BYTES_FMT " cannot decide about this promotion, because it also has images that "
                              "you may not see: ask a user who has the approve permission on every "
                              "target repository",

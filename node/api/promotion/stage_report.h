@@ -28,8 +28,8 @@ struct promotion;
 struct stage;
 
 /* The steps of GET /api/v1/environments/{stage}/report. */
-enum error stage_report_make_key(struct api_call *call) MUST_USE;
-enum error stage_report_get(struct api_call *call) MUST_USE;
+enum error stage_report_make_key(struct api_call *call);
+enum error stage_report_get(struct api_call *call);
 
 /* Keeps the parsed gates of one revision of a pipeline from one release to the next. It starts with
  * zeros; the caller releases document. */

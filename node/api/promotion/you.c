@@ -149,7 +149,7 @@ static void find_in_stage(struct bytes actor, struct catalog_txn *txn, const str
                       override_check(txn, stage, promotion, actor, &ignored) == OK;
     if (out->may_approve && has_approved(txn, promotion, actor)) {
         out->may_approve = false;
-        (void)fail(&out->why_not, ERROR_NOT_ELIGIBLE, "you have approved it");
+        reason_set(&out->why_not, "you have approved it");
     }
     out->is_awaited = out->may_approve && waits_for_people(evaluation);
 }
@@ -193,8 +193,7 @@ void promotion_you_find(struct exchange *exchange, struct catalog_txn *txn,
         !bytes_equal(actor, promotion->requester) &&
         bytes_equal(catalog_person(txn, actor), catalog_person(txn, promotion->requester));
     if (!login_lets_approve(exchange, txn, promotion)) {
-        (void)fail(&out->why_not, ERROR_DENIED,
-                   "you need the approve permission on every target repository");
+        reason_set(&out->why_not, "you need the approve permission on every target repository");
         return;
     }
     out->may_cancel = out->may_cancel || gates_may_approve(txn, promotion, actor, UINT64_MAX);
@@ -203,7 +202,7 @@ void promotion_you_find(struct exchange *exchange, struct catalog_txn *txn,
         out->approval_finishes = out->is_awaited &&
                                  approval_finishes(exchange, txn, stage, promotion, evaluation);
     } else {
-        (void)fail(&out->why_not, ERROR_NOT_FOUND, "its stage is no longer in the pipeline");
+        reason_set(&out->why_not, "its stage is no longer in the pipeline");
     }
 }
 

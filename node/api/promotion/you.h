@@ -29,7 +29,7 @@ bool login_lets_approve(const struct exchange *exchange, struct catalog_txn *txn
  * caller's key: approve on every target, or for a cancellation promote on the source instead.
  * Returns ERROR_DENIED. */
 enum error login_check_decision(const struct exchange *exchange, const struct promotion *promotion,
-                                bool is_cancel, struct reason *why) MUST_USE;
+                                bool is_cancel, struct reason *why);
 /* promotion: after evaluate_stored(). stage: the target stage; NULL: it no longer exists. */
 void promotion_you_find(struct exchange *exchange, struct catalog_txn *txn,
                         const struct stage *stage, const struct promotion *promotion,

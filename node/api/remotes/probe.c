@@ -107,7 +107,7 @@ static void timeout_cb(uv_timer_t *timer)
     struct probing *probing = timer->data;
     struct reason why;
 
-    (void)fail(&why, ERROR_TIMEOUT, "no response for %u s", PROBE_S);
+    reason_set(&why, "no response for %u s", PROBE_S);
     for (size_t i = 0; i < probing->n; i++) {
         if (probing->probes[i].is_running) {
             upstream_cancel(&probing->probes[i].request);

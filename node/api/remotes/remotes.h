@@ -46,22 +46,22 @@ struct remote_record;
 
 /* --- change.c: the steps that change remotes -------------------------------------------------- */
 
-enum error remote_put(struct api_call *call) MUST_USE;
-enum error remote_delete(struct api_call *call) MUST_USE;
-enum error remote_freeze(struct api_call *call) MUST_USE;
-enum error remote_thaw(struct api_call *call) MUST_USE;
-enum error remote_block(struct api_call *call) MUST_USE;
-enum error remote_unblock(struct api_call *call) MUST_USE;
+enum error remote_put(struct api_call *call);
+enum error remote_delete(struct api_call *call);
+enum error remote_freeze(struct api_call *call);
+enum error remote_thaw(struct api_call *call);
+enum error remote_block(struct api_call *call);
+enum error remote_unblock(struct api_call *call);
 /* For files of settings (node/api/config/kinds.h). */
 json_t *remotes_export(struct catalog_txn *txn);
 
 /* --- show.c ----------------------------------------------------------------------------------- */
 
 /* The remote in the call's path. ERROR_NOT_FOUND. */
-enum error remote_of_call(struct api_call *call, struct remote_record *out) MUST_USE;
-enum error remote_show(struct api_call *call) MUST_USE;
-enum error remote_list_gone(struct api_call *call) MUST_USE;
-enum error remote_list_blocked(struct api_call *call) MUST_USE;
+enum error remote_of_call(struct api_call *call, struct remote_record *out);
+enum error remote_show(struct api_call *call);
+enum error remote_list_gone(struct api_call *call);
+enum error remote_list_blocked(struct api_call *call);
 /* Handlers, since they may ask the other members first. */
 void remotes_get(struct exchange *exchange);
 void remote_get(struct exchange *exchange);

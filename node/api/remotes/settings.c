@@ -117,8 +117,7 @@ static enum error find_preset(struct bytes name, const json_t *body, const struc
     for (size_t i = 0; preset_at(i) != NULL; i++) {
         buffer_print(&names, "%s%s", i > 0 ? ", " : "", preset_at(i)->name);
     }
-    (void)fail(why, ERROR_INVALID, PLACE ": preset \"%.60s\" is not one of %s", preset,
-               buffer_string(&names));
+    reason_set(why, PLACE ": preset \"%.60s\" is not one of %s", preset, buffer_string(&names));
     buffer_release(&names);
     return ERROR_INVALID;
 }

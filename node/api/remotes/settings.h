@@ -23,7 +23,7 @@ struct remote_record;
  * preset of that name is used. txn: without "serves", the remote serves its preset's hosts, except
  * those of other remotes. ERROR_INVALID with a sentence. */
 enum error remote_body_read(struct catalog_txn *txn, struct bytes name, const json_t *body,
-                            struct buffer *out, struct reason *why) MUST_USE;
+                            struct buffer *out, struct reason *why);
 /* The reverse, with "name" and all members except unlimited ones. The caller owns it. */
 json_t *remote_body_write(const struct remote_record *remote);
 /* Set a member to a time such as "90s" or "30d"; omitted for REMOTE_FOR_EVER. */

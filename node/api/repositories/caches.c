@@ -93,8 +93,8 @@ static void warn_of_matches(struct api_call *call, struct bytes glob, struct rea
 
     find_matches(call->txn, glob, &taken, &exempt);
     if (taken.n > 0) {
-        (void)fail(
-            warning, ERROR_INVALID,
+        reason_set(
+            warning,
             "%zu repositor%s there, such as " BYTES_FMT
             ": their images would have only one copy, and would be evicted when the cache is full",
             taken.n, taken.n == 1 ? "y is" : "ies are", BYTES_ARG(taken.first));

@@ -15,7 +15,7 @@ extern const struct route routes_caches[];
 
 /* For files of settings (node/api/config/kinds.h). */
 json_t *caches_export(struct catalog_txn *txn);
-enum error cache_put(struct api_call *call) MUST_USE;
-enum error cache_delete(struct api_call *call) MUST_USE;
+enum error cache_put(struct api_call *call);
+enum error cache_delete(struct api_call *call);
 
 #endif

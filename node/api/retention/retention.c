@@ -427,8 +427,7 @@ static void explain_removal(struct catalog_txn *txn, struct explanation *explana
     struct reason *why = &explanation->answer.why;
     struct tag_interval last;
 
-    (void)fail(why, explanation->error, BYTES_FMT " has no tag " BYTES_FMT, BYTES_ARG(repository),
-               BYTES_ARG(tag));
+    reason_set(why, BYTES_FMT " has no tag " BYTES_FMT, BYTES_ARG(repository), BYTES_ARG(tag));
     INTERVAL_FOR_EACH_BACK (last, txn, repository, tag, 1) {
         struct bytes by = last.to_actor, rules = BYTES_LITERAL("retention/");
         bool is_by_rule = bytes_starts_with(by, rules);
@@ -443,16 +442,14 @@ static void explain_removal(struct catalog_txn *txn, struct explanation *explana
             way = (struct reason){"the repository accepts no pushes, so it cannot be restored"};
         } else if (catalog_manifest(txn, repository, &last.digest, &manifest) == OK ||
                    catalog_deleted_manifest(txn, repository, &last.digest, &deleted) == OK) {
-            (void)fail(&way, explanation->error,
-                       "`caisson tag restore " BYTES_FMT ":" BYTES_FMT "` restores it",
+            reason_set(&way, "`caisson tag restore " BYTES_FMT ":" BYTES_FMT "` restores it",
                        BYTES_ARG(repository), BYTES_ARG(tag));
         }
         by = is_by_rule                            ? bytes_slice(by, rules.size, by.size)
              : bytes_equal_string(by, "retention") ? BYTES_LITERAL("its expiry")
                                                    : by;
         clock_format(stamp_time(txn, last.to_ms), time);
-        (void)fail(why, explanation->error,
-                   BYTES_FMT " has no tag " BYTES_FMT ": %s" BYTES_FMT " removed it at %s; %s",
+        reason_set(why, BYTES_FMT " has no tag " BYTES_FMT ": %s" BYTES_FMT " removed it at %s; %s",
                    BYTES_ARG(repository), BYTES_ARG(tag), is_by_rule ? "the rule " : "",
                    BYTES_ARG(by), time, way.text);
     }

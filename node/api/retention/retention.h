@@ -52,7 +52,7 @@ struct catalog_txn;
 
 /* For files of settings (node/api/config/kinds.h). */
 json_t *retention_rules_export(struct catalog_txn *txn);
-enum error retention_rule_put(struct api_call *call) MUST_USE;
-enum error retention_rule_delete(struct api_call *call) MUST_USE;
+enum error retention_rule_put(struct api_call *call);
+enum error retention_rule_delete(struct api_call *call);
 
 #endif

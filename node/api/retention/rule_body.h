@@ -18,7 +18,7 @@ struct rule_body {
 void rule_body_expand(json_t *body);
 /* ERROR_INVALID with a sentence. Release *out in any case. */
 enum error rule_body_read(struct bytes name, const json_t *body, struct rule_body *out,
-                          struct reason *why) MUST_USE;
+                          struct reason *why);
 void rule_body_release(struct rule_body *body);
 
 /* The settings of the rule, without the time and the author of the last change. */

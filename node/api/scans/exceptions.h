@@ -16,10 +16,10 @@ struct catalog_txn;
 
 /* For files of settings (node/api/config/kinds.h). */
 json_t *exceptions_export(struct catalog_txn *txn);
-enum error exception_put(struct api_call *call) MUST_USE;
-enum error exception_delete(struct api_call *call) MUST_USE;
+enum error exception_put(struct api_call *call);
+enum error exception_delete(struct api_call *call);
 /* For `caisson config lint`: the errors of exception_put(), without a cluster. */
-enum error exception_lint(const json_t *object, struct reason *why) MUST_USE;
+enum error exception_lint(const json_t *object, struct reason *why);
 /* If an exception of a file has expired at now_ms, appends a warning in the form of
  * pattern_note(). */
 void exception_note_expiry(const json_t *object, uint64_t now_ms, json_t *notes);

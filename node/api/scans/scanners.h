@@ -14,9 +14,9 @@ struct catalog_txn;
 
 /* For files of settings (node/api/config/kinds.h). */
 json_t *scanners_export(struct catalog_txn *txn);
-enum error scanner_put(struct api_call *call) MUST_USE;
-enum error scanner_delete(struct api_call *call) MUST_USE;
+enum error scanner_put(struct api_call *call);
+enum error scanner_delete(struct api_call *call);
 /* For `caisson config lint`: the errors of scanner_put(), without a cluster. */
-enum error scanner_lint(const json_t *object, struct reason *why) MUST_USE;
+enum error scanner_lint(const json_t *object, struct reason *why);
 
 #endif

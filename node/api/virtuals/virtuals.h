@@ -27,11 +27,11 @@ struct api_call;
 struct catalog_txn;
 
 /* In explain.c. */
-enum error virtual_explain(struct api_call *call) MUST_USE;
+enum error virtual_explain(struct api_call *call);
 
 /* For files of settings (node/api/config/kinds.h). */
 json_t *virtuals_export(struct catalog_txn *txn);
-enum error virtual_put(struct api_call *call) MUST_USE;
-enum error virtual_delete(struct api_call *call) MUST_USE;
+enum error virtual_put(struct api_call *call);
+enum error virtual_delete(struct api_call *call);
 
 #endif

@@ -245,7 +245,7 @@ static void order_delayed(struct order *order, const char *why)
 
     periodic_record(&acme->job, ORDER_STEP, why);
     if (strcmp(why, acme->delay.text) != 0) {
-        (void)fail(&acme->delay, ERROR_PEER, "%s", why);
+        reason_set(&acme->delay, "%s", why);
         LOG_WARN("still waiting for a TLS certificate from %s: %s", acme->config->acme_directory,
                  why);
     }

@@ -76,7 +76,7 @@ static void misunderstood(struct order *order, const char *what)
 {
     struct reason why;
 
-    (void)fail(&why, ERROR_PEER, "it responded without %s", what);
+    reason_set(&why, "it responded without %s", what);
     end_badly(order, ERROR_PEER, &why);
 }
 
@@ -203,7 +203,7 @@ static void ask_later(struct order *order, enum order_step step, const char *url
         wait_ms = asked_ms < POLL_MAX_MS ? asked_ms : POLL_MAX_MS;
     }
     if (clock_monotonic_ms() + wait_ms > order->deadline_ms) {
-        (void)fail(&why, ERROR_TIMEOUT, "it did not decide within %u minutes", LONGEST_MS / 60000);
+        reason_set(&why, "it did not decide within %u minutes", LONGEST_MS / 60000);
         end_badly(order, ERROR_TIMEOUT, order->delay.text[0] != '\0' ? &order->delay : &why);
         return;
     }
@@ -430,8 +430,8 @@ static void explain_name(const json_t *authorization, const char *fallback, stru
     const char *detail = json_member_string(problem, "detail");
     const char *name = json_member_string(identifier, "value");
 
-    (void)fail(why, ERROR_DENIED, "it could not validate %.100s: %.300s",
-               name != NULL ? name : "a name", detail != NULL ? detail : fallback);
+    reason_set(why, "it could not validate %.100s: %.300s", name != NULL ? name : "a name",
+               detail != NULL ? detail : fallback);
 }
 
 static bool has_status(const json_t *object, const char *status)
@@ -521,7 +521,7 @@ static void take_order(struct order *order, const json_t *answer)
     } else if (status != NULL && strcmp(status, "invalid") != 0) {
         ask_later(order, ORDER_POLL, order->order);
     } else {
-        (void)fail(&why, ERROR_DENIED, "it refused the order: %.300s",
+        reason_set(&why, "it refused the order: %.300s",
                    detail != NULL ? detail : "it did not say why");
         end_badly(order, ERROR_DENIED, &why);
     }
@@ -585,8 +585,7 @@ static void take_problem(struct order *order, const json_t *problem)
         reply_line(buffer_view(&order->request.answer), line);
         detail = line[0] != '\0' ? line : "it did not say why";
     }
-    (void)fail(&with.why, with.error, "it responded with status %u: %.300s", order->request.status,
-               detail);
+    reason_set(&with.why, "it responded with status %u: %.300s", order->request.status, detail);
     if (order->step == ORDER_ACCOUNT && order->secret.error != OK) {
         reason_prefix(&with.why,
                       "a new account needs acme.eab_key_file (%.200s), and the search for an "

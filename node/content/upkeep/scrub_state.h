@@ -17,6 +17,6 @@ struct scrub_state {
 
 void scrub_state_load(const char *directory, struct scrub_state *out);
 enum error scrub_state_save(const char *directory, const struct scrub_state *state,
-                            struct reason *why) MUST_USE;
+                            struct reason *why);
 
 #endif

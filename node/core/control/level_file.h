@@ -16,6 +16,6 @@ unsigned program_level(void);
  * 0 at first; until the level rises, further calls do not touch the disk. A failure is logged. */
 void level_file_update(const char *data_dir, struct catalog *catalog, unsigned *known);
 /* ERROR_UNSUPPORTED: the file has a level above this program's. Changes nothing. */
-enum error level_file_check(const char *data_dir, struct reason *why) MUST_USE;
+enum error level_file_check(const char *data_dir, struct reason *why);
 
 #endif

@@ -29,13 +29,12 @@ struct ca_store {
 /* Gets the CAs that the source has now. Any thread but a serving loop may call it. The caller
  * releases out, which is empty after an error: that of the file system, ERROR_TOO_LARGE, or
  * ERROR_INVALID if the file is damaged or has no certificate. */
-enum error ca_store_load(const struct ca_source *source, struct ca_store *out,
-                         struct reason *why) MUST_USE;
+enum error ca_store_load(const struct ca_source *source, struct ca_store *out, struct reason *why);
 /* The same for a PEM text from the catalog, which must not be empty. It uses no disk, so a loop may
  * call it. ERROR_INVALID: the text has no certificate. */
-enum error ca_store_of_text(struct bytes pem, struct ca_store *out, struct reason *why) MUST_USE;
+enum error ca_store_of_text(struct bytes pem, struct ca_store *out, struct reason *why);
 /* Checks such a text before it is stored. An empty one passes. */
-enum error ca_store_check_text(struct bytes pem, struct reason *why) MUST_USE;
+enum error ca_store_check_text(struct bytes pem, struct reason *why);
 /* Returns another reference, which the caller releases. Both functions accept an empty store. */
 struct ca_store ca_store_share(const struct ca_store *store);
 void ca_store_release(struct ca_store *store);

@@ -264,7 +264,7 @@ void file_read_start(uv_loop_t *loop, struct file_read *read, const struct opera
     CHECK(pthread_mutex_lock(&lock) == 0);
     reader = find_reader(file, directory, name);
     if (reader == NULL) {
-        (void)fail(&copy->why, ERROR_TIMEOUT,
+        reason_set(&copy->why,
                    "no thread is left for reading %s: check whether a file system hangs", path);
     }
     if (reader != NULL && clock_monotonic_ms() - reader->began_ms < OPERATOR_FILE_MS) {

@@ -459,13 +459,12 @@ static void explain(struct dial *dial)
         (void)fail_errno(why, is_silent ? ETIMEDOUT : (int)system_error,
                          "could not connect to %s:%u", next->host, next->port);
     } else if (is_late && url_place_has_tls(next)) {
-        (void)fail(why, ERROR_TIMEOUT, "the TLS handshake with %s:%u timed out: " STREAM_STALLED,
-                   next->host, next->port);
+        reason_set(why, "the TLS handshake with %s:%u timed out: " STREAM_STALLED, next->host,
+                   next->port);
     } else if (dial->code == CURLE_OPERATION_TIMEDOUT && dial->has_sent && dial->timeout_ms > 0) {
-        (void)fail(why, ERROR_TIMEOUT, "the request timed out after %g s",
-                   (double)dial->timeout_ms / 1000);
+        reason_set(why, "the request timed out after %g s", (double)dial->timeout_ms / 1000);
     } else if (dial->code == CURLE_ABORTED_BY_CALLBACK && dial->sends_once) {
-        (void)fail(why, ERROR_UNAVAILABLE, "the connection was closed without a response");
+        reason_set(why, "the connection was closed without a response");
     }
 }
 

@@ -96,11 +96,11 @@ static void note_failure(struct errand *errand, const struct reason *why)
     }
     name = peers_name(peers, member != 0 ? member : peers_self(peers));
     if (errand->n_tried > 1 && strcmp(why->text, errand->last.text) == 0) {
-        (void)fail(&errand->reasons, ERROR_UNAVAILABLE, "%.*s, %s)", (int)strlen(before.text) - 1,
-                   before.text, name.text);
+        reason_set(&errand->reasons, "%.*s, %s)", (int)strlen(before.text) - 1, before.text,
+                   name.text);
     } else {
-        (void)fail(&errand->reasons, ERROR_UNAVAILABLE, "%s%s%s (at %s)", before.text,
-                   errand->n_tried > 1 ? "; " : "", why->text, name.text);
+        reason_set(&errand->reasons, "%s%s%s (at %s)", before.text, errand->n_tried > 1 ? "; " : "",
+                   why->text, name.text);
     }
     errand->last = *why;
 }
@@ -192,16 +192,16 @@ static enum errand_result read_answer(struct errand_call *call, enum error error
     int64_t result;
 
     if (error == ERROR_UNAVAILABLE || (error == OK && status != 200)) {
-        (void)fail(why, ERROR_PEER, "the node did not take over the request");
+        reason_set(why, "the node did not take over the request");
         return ERRAND_UNSENT;
     }
     if (error != OK || buffer_status(&call->answer) != OK ||
         json_parse(buffer_view(&call->answer), ERRAND_TEXT_MAX, answer, NULL) != OK) {
         *answer = NULL;
-        (void)fail(why, ERROR_PEER, "the node did not report the result");
+        reason_set(why, "the node did not report the result");
         return ERRAND_UNCLEAR;
     }
-    (void)fail(why, ERROR_PEER, BYTES_FMT, BYTES_ARG(json_member_bytes(*answer, "why")));
+    reason_set(why, BYTES_FMT, BYTES_ARG(json_member_bytes(*answer, "why")));
     result = json_member_int(*answer, "result", ERRAND_UNCLEAR);
     return result == ERRAND_ANSWERED || result == ERRAND_UNSENT ? (enum errand_result)result
                                                                 : ERRAND_UNCLEAR;

@@ -67,8 +67,7 @@ struct errand {
 
 /* ERROR_UNAVAILABLE: no attempt could start, and there is no callback. Otherwise end() runs later,
  * from the loop. */
-enum error errand_start(struct errand *errand, const struct errand_kind *kind,
-                        struct reason *why) MUST_USE;
+enum error errand_start(struct errand *errand, const struct errand_kind *kind, struct reason *why);
 /* Ends this node's attempt. end() may run inside this call. */
 void errand_tried(struct errand *errand, enum errand_result result, const struct reason *why);
 /* Stops waiting for another member, so that end() will not run. False: it is not waiting for one.
@@ -86,6 +85,6 @@ json_t *errand_answer(enum errand_result result, const struct reason *why);
 /* Returns a new string for bytes that need not be text. */
 json_t *errand_pack(struct bytes bytes);
 /* Appends the bytes of such a string. False: it is malformed, or too long for out. */
-bool errand_unpack(const json_t *object, const char *key, struct buffer *out) MUST_USE;
+[[nodiscard]] bool errand_unpack(const json_t *object, const char *key, struct buffer *out);
 
 #endif

@@ -92,18 +92,16 @@ enum error outbound_way_explain(const struct outbound_way *way, CURL *easy, CURL
         return way->refused;
     }
     if (missing != NULL) {
-        (void)fail(why, ERROR_UNAVAILABLE, "%s", missing);
+        reason_set(why, "%s", missing);
     } else if (way->ca_setting != NULL && lacks_ca(easy, code)) {
-        (void)fail(why, ERROR_UNAVAILABLE,
-                   "its certificate is not from a trusted CA: put that CA into the file of %s",
+        reason_set(why, "its certificate is not from a trusted CA: put that CA into the file of %s",
                    way->ca_setting);
     } else if (way->has_proxy) {
         outbound_proxy_explain(&way->rules->proxy, &way->dial, easy, why);
     } else if (lacks_ca(easy, code)) {
-        (void)fail(why, ERROR_UNAVAILABLE,
-                   "its certificate is not from a trusted CA: check the CA in its settings");
+        reason_set(why, "its certificate is not from a trusted CA: check the CA in its settings");
     } else {
-        (void)fail(why, ERROR_UNAVAILABLE, "%s", dial_error(&way->dial));
+        reason_set(why, "%s", dial_error(&way->dial));
     }
     return code == CURLE_OPERATION_TIMEDOUT ? ERROR_TIMEOUT : ERROR_UNAVAILABLE;
 }
@@ -162,7 +160,7 @@ bool outbound_header(const struct outbound_request *request, const char *name, c
 void outbound_status_explain(const struct outbound_request *request, const struct reason *why,
                              struct reason *out)
 {
-    (void)fail(out, ERROR_PEER, "it%s%.150s responded with status %u%s",
+    reason_set(out, "it%s%.150s responded with status %u%s",
                why->text[0] != '\0' ? ", or the proxy " : "", why->text, request->status,
                request->status / 100 == 3 ? ", and redirects are not followed" : "");
 }

@@ -51,7 +51,7 @@ struct outbound_rules {
 /* Check that connections to this address are allowed; also for other protocols. Any thread may call
  * it. ERROR_DENIED: why names the setting that can allow it. */
 enum error outbound_judge(const struct outbound_rules *rules, const struct sockaddr *address,
-                          struct reason *why) MUST_USE;
+                          struct reason *why);
 
 struct outbound *outbound_open(uv_loop_t *loop, const struct outbound_rules *rules);
 /* Constant while outbound is open; any thread may call it. */
@@ -101,8 +101,7 @@ void outbound_way_end(struct outbound_way *way);
 enum error outbound_way_explain(const struct outbound_way *way, CURL *easy, CURLcode code,
                                 struct reason *why);
 /* Check a response: ERROR_UNAVAILABLE if it is the proxy's own and requires another login. */
-enum error outbound_way_judge(const struct outbound_way *way, CURL *easy,
-                              struct reason *why) MUST_USE;
+enum error outbound_way_judge(const struct outbound_way *way, CURL *easy, struct reason *why);
 
 /* Kept by its owner until the callback, which never runs inside the call that sends it. */
 struct outbound_request {

@@ -62,21 +62,19 @@ void outbound_proxy_explain(const struct outbound_proxy *proxy, const struct dia
     }
     curl_easy_getinfo(easy, CURLINFO_PROXY_SSL_VERIFYRESULT, &verified);
     if (answered == 407) {
-        (void)fail(why, ERROR_UNAVAILABLE,
-                   "the proxy %s requires valid credentials (407): see outbound_proxy_login", name);
+        reason_set(why, "the proxy %s requires valid credentials (407): see outbound_proxy_login",
+                   name);
     } else if (answered != 0 && answered / 100 != 2) {
-        (void)fail(why, ERROR_UNAVAILABLE, "the proxy %s rejected the request with status %ld",
-                   name, answered);
+        reason_set(why, "the proxy %s rejected the request with status %ld", name, answered);
     } else if (code == CURLE_PEER_FAILED_VERIFICATION && tls_is_of_another_ca(verified)) {
-        (void)fail(why, ERROR_UNAVAILABLE,
-                   "the certificate of the proxy %s is not trusted: see outbound_proxy_ca", name);
+        reason_set(why, "the certificate of the proxy %s is not trusted: see outbound_proxy_ca",
+                   name);
     } else if (answered == 0 &&
                (code == CURLE_COULDNT_RESOLVE_PROXY || code == CURLE_COULDNT_CONNECT ||
                 code == CURLE_PEER_FAILED_VERIFICATION)) {
-        (void)fail(why, ERROR_UNAVAILABLE, "the proxy %s cannot be reached: %s", name,
-                   dial_error(dial));
+        reason_set(why, "the proxy %s cannot be reached: %s", name, dial_error(dial));
     } else { /* Behind an HTTPS proxy, libcurl 8.14 loses the cause of a failed verification. */
-        (void)fail(why, ERROR_UNAVAILABLE, "%s (through the proxy %s)%s", dial_error(dial), name,
+        reason_set(why, "%s (through the proxy %s)%s", dial_error(dial), name,
                    code == CURLE_SSL_CONNECT_ERROR ? "; check the certificate and its CA" : "");
     }
 }

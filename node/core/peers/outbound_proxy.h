@@ -21,7 +21,7 @@ struct outbound_proxy {
 
 /* Gives the transfer the login, which is the text of login_file. ERROR_INVALID. */
 enum error outbound_proxy_log_in(const struct outbound_proxy *proxy, CURL *easy, struct bytes login,
-                                 struct reason *why) MUST_USE;
+                                 struct reason *why);
 /* The proxy's name for messages: its URL without user and password. */
 void outbound_proxy_name(const struct outbound_proxy *proxy, char out[OUTBOUND_PROXY_NAME_MAX]);
 /* Explain why a transfer failed, and whether the proxy caused it. */

@@ -147,6 +147,6 @@ void peers_handle_closed(struct peers *peers);
 /* The member's address for requests: IP address and port. ERROR_UNAVAILABLE: it is not a member, or
  * its name does not resolve. */
 enum error peers_address(struct peers *peers, uint64_t member, char address[RESOLVED_MAX],
-                         struct reason *why) MUST_USE;
+                         struct reason *why);
 
 #endif

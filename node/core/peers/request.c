@@ -262,13 +262,13 @@ static struct reason cause_of(const struct peer_request *request, CURLcode code)
 
     curl_easy_getinfo(request->easy, CURLINFO_OS_ERRNO, &errnum);
     if (code == CURLE_OPERATION_TIMEDOUT) {
-        (void)fail(&cause, ERROR_TIMEOUT, "no %s within %d ms%s",
+        reason_set(&cause, "no %s within %d ms%s",
                    request->has_begun_tls ? "TLS handshake" : "connection", PEER_CONNECT_MS,
                    request->has_begun_tls ? ": " STREAM_STALLED : "");
     } else if (code == CURLE_COULDNT_CONNECT && errnum != 0) {
         (void)fail_errno(&cause, (int)errnum, "cannot connect");
     } else if (cause.text[0] == '\0') {
-        (void)fail(&cause, ERROR_PEER, "%s", curl_easy_strerror(code));
+        reason_set(&cause, "%s", curl_easy_strerror(code));
     }
     return cause;
 }

@@ -27,7 +27,7 @@ bool socket_wait(int fd, short events, const struct deadline *deadline);
  * socket is non-blocking; the caller closes it. ERROR_DENIED, ERROR_TIMEOUT, ERROR_UNAVAILABLE. */
 enum error socket_connect(const char *host, unsigned port, const struct outbound_rules *rules,
                           bool only_loopback, const struct deadline *deadline, int *fd,
-                          struct reason *why) MUST_USE;
+                          struct reason *why);
 /* Call this before a further request. A firewall may have forgotten the connection, which then
  * fails early enough for a new one. A slow server still acknowledges the request, and is awaited.
  */

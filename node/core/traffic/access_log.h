@@ -24,9 +24,9 @@ void access_log_close(struct access_log *log);
 
 /* place: the path of a file, which is created or appended to; "-": standard output; "syslog"; "":
  * none. After an error, the place stays the same. One caller at a time. */
-enum error access_log_use(struct access_log *log, const char *place, struct reason *why) MUST_USE;
+enum error access_log_use(struct access_log *log, const char *place, struct reason *why);
 /* Could this process write to the place? Creates nothing. */
-enum error access_log_check(const char *place, struct reason *why) MUST_USE;
+enum error access_log_check(const char *place, struct reason *why);
 /* Is there a place to write to? */
 bool access_log_is_on(const struct access_log *log);
 /* line: complete, with its newline. */

@@ -22,8 +22,7 @@ void traffic_close(struct traffic *traffic);
 /* Apply access_log, requests_per_user and requests_per_network, and reopen the access log's file
  * even if its name is the same. After an error, the log continues as before, but the limits are
  * those of config. One caller at a time. */
-enum error traffic_use(struct traffic *traffic, const struct config *config,
-                       struct reason *why) MUST_USE;
+enum error traffic_use(struct traffic *traffic, const struct config *config, struct reason *why);
 
 /* A request has ended. Requests between members do not count, and health checks are not
  * remembered. */

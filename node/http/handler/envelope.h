@@ -19,6 +19,6 @@ json_t *envelope_sign(json_t *statement, const struct signing_key *key);
 /* Append the statement of such an envelope to out, if that Ed25519 key has signed it. ERROR_DENIED:
  * it names another key. ERROR_CORRUPT: it is not as envelope_sign() made it. */
 enum error envelope_open(const json_t *envelope, struct bytes public_key, struct buffer *out,
-                         struct reason *why) MUST_USE;
+                         struct reason *why);
 
 #endif

@@ -21,8 +21,8 @@ static enum error quarantine_check(struct worker *worker, struct catalog_txn *tx
     }
     digest_format(&hold.digest, text);
     /* Mirrors of earlier releases look for the words " is quarantined: ". */
-    (void)fail(why, ERROR_DENIED, "%s is quarantined: %.*s; ask an admin, or pull another image",
-               text, hold.reason.size > 200 ? 200 : (int)hold.reason.size,
+    reason_set(why, "%s is quarantined: %.*s; ask an admin, or pull another image", text,
+               hold.reason.size > 200 ? 200 : (int)hold.reason.size,
                (const char *)hold.reason.data);
     reason_set_code(why, REASON_QUARANTINED);
     return ERROR_DENIED;

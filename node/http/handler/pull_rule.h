@@ -35,6 +35,6 @@ struct pullable {
  * manifest refers to. For a remote this includes content that has not been fetched yet. */
 enum error pullable_find(struct worker *worker, struct catalog_txn *txn, struct bytes repository,
                          enum pullable_kind kind, const struct digest *digest, struct pullable *out,
-                         struct reason *why) MUST_USE;
+                         struct reason *why);
 
 #endif

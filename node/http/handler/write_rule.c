@@ -107,7 +107,7 @@ bool write_rule_allows(struct exchange *exchange, void (*handler)(struct exchang
     if (!is_open) {
         catalog_write_rule(&txn, repository, &rule);
         is_remote = rule.mode == WRITE_REMOTE;
-        (void)fail(&why, ERROR_PROMOTION_ONLY,
+        reason_set(&why,
                    "repository " BYTES_FMT " is stage " BYTES_FMT " of pipeline " BYTES_FMT
                    " and accepts only promotions: push to the pipeline's first stage, then run "
                    "\"caisson promote\"",

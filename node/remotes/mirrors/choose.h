@@ -28,8 +28,7 @@ void choose_tags(const struct mirror_settings *settings, const json_t *list,
 /* Fails if the choice is cut, or is empty in a repository that is named itself. Among those that a
  * pattern finds, some may well have no such tags. */
 enum error choice_check(const struct mirror_settings *settings, struct bytes repository,
-                        const json_t *list, const struct tag_choice *choice,
-                        struct reason *why) MUST_USE;
+                        const json_t *list, const struct tag_choice *choice, struct reason *why);
 
 /* The longest namespace that contains all that the patterns can match: "team" for "team/a*" and
  * "team/b/c*"; "": none. Returns out. */
@@ -39,7 +38,7 @@ const char *choose_namespace(const struct mirror_settings *settings, char out[RE
  * an error, which says that some were left out, or that a pattern matches none. */
 enum error choose_repositories(const struct mirror_settings *settings,
                                const struct remote_settings *remote, const json_t *list,
-                               struct buffer *out, size_t *n, struct reason *why) MUST_USE;
+                               struct buffer *out, size_t *n, struct reason *why);
 
 /* True if the settings name the repository itself, not only a pattern for it. */
 bool is_named_itself(const struct mirror_settings *settings, struct bytes repository);

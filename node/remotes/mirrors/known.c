@@ -20,7 +20,7 @@ const struct remote_settings *known_mirror_remote(struct worker *worker, struct 
     struct remote_record remote;
     struct catalog_txn txn;
 
-    (void)fail(why, ERROR_NOT_FOUND, "its remote was removed");
+    reason_set(why, "its remote was removed");
     catalog_read(worker->catalog, &txn);
     if (catalog_remote(&txn, name, &remote) == OK) {
         settings = known_settings(remote.settings, why);
@@ -47,11 +47,10 @@ uint64_t known_pulls_left(struct worker *worker, const struct mirror_settings *s
                           uint64_t left, struct reason *why)
 {
     if (left == 0) {
-        (void)fail(why, ERROR_BUSY, "the mirror's budget of %llu pulls is used up for now",
+        reason_set(why, "the mirror's budget of %llu pulls is used up for now",
                    (unsigned long long)settings->budget);
     } else if (remote_is_short(worker, settings->remote)) {
-        (void)fail(why, ERROR_BUSY,
-                   "the last 20 percent of the registry's pull limit is reserved for clients");
+        reason_set(why, "the last 20 percent of the registry's pull limit is reserved for clients");
         return 0;
     }
     return left;

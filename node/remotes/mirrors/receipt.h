@@ -21,8 +21,7 @@ struct read_receipt {
 
 /* ERROR_INVALID, with a sentence: it is not a receipt, or the signature is wrong. Only people can
  * tell whether it is the right key. */
-enum error receipt_read(struct bytes envelope, struct read_receipt *out,
-                        struct reason *why) MUST_USE;
+enum error receipt_read(struct bytes envelope, struct read_receipt *out, struct reason *why);
 /* Get the images that it names, at most max. Returns their number. */
 size_t receipt_images(const struct read_receipt *receipt, struct digest *out, size_t max);
 

@@ -126,7 +126,7 @@ void answer_explain(const struct upstream_transfer *transfer, const char *what, 
     } else {
         snprintf(subject, sizeof subject, "%s, to which %s redirects,", host, who);
     }
-    (void)fail(why, ERROR_UNAVAILABLE, "%s %s (%u)%s%s", subject, what, hop_status(transfer->hop),
+    reason_set(why, "%s %s (%u)%s%s", subject, what, hop_status(transfer->hop),
                text[0] != '\0' ? ": " : "", text);
 }
 
@@ -209,7 +209,7 @@ static void end_found(struct upstream_transfer *transfer)
 
     if (transfer->upstream->command == NULL &&
         transfer_url_is_tag_of(transfer, &transfer->request->answer.digest)) {
-        (void)fail(&why, ERROR_NOT_FOUND,
+        reason_set(&why,
                    "%s resolves this referrers tag to the image itself: use the image's digest",
                    registry_who(transfer->registry));
         transfer_end(transfer, ERROR_NOT_FOUND, 0, &why);
@@ -250,8 +250,8 @@ static void take_manifest(struct upstream_transfer *transfer)
     struct reason why;
 
     if (transfer->is_cut) {
-        (void)fail(&why, ERROR_TOO_LARGE, "%s's manifest has more than %zu bytes",
-                   registry_who(transfer->registry), UPSTREAM_MANIFEST_MAX);
+        reason_set(&why, "%s's manifest has more than %zu bytes", registry_who(transfer->registry),
+                   UPSTREAM_MANIFEST_MAX);
         transfer_end(transfer, ERROR_TOO_LARGE, 0, &why);
         return;
     }
@@ -262,7 +262,7 @@ static void take_manifest(struct upstream_transfer *transfer)
     digest_of(is_told ? (enum digest_algorithm)wanted.algorithm : DIGEST_SHA256, body,
               &answer->digest);
     if (is_told && !digest_equal(&wanted, &answer->digest)) {
-        (void)fail(&why, ERROR_DIGEST, "%s's manifest does not match the expected digest",
+        reason_set(&why, "%s's manifest does not match the expected digest",
                    registry_who(transfer->registry));
         transfer_end(transfer, ERROR_DIGEST, 0, &why);
         return;
@@ -337,7 +337,7 @@ static void judge_content(struct upstream_transfer *transfer)
     if (!has_size || is_complete(transfer)) {
         transfer_end(transfer, OK, 0, NULL);
     } else {
-        (void)fail(&why, ERROR_UNAVAILABLE, "%s's content ended after %" PRIu64 " bytes",
+        reason_set(&why, "%s's content ended after %" PRIu64 " bytes",
                    registry_who(transfer->registry), transfer->position);
         answer_broke(transfer, ERROR_UNAVAILABLE, &why);
     }

@@ -26,6 +26,6 @@ struct page_form {
  * owns. Appends the URL of the next page to next; nothing after the last page. ERROR_INVALID: the
  * page has another form, or leads to itself. */
 enum error api_page_read(const struct page_form *form, const char *url, struct bytes link,
-                         struct bytes body, json_t **items, struct buffer *next) MUST_USE;
+                         struct bytes body, json_t **items, struct buffer *next);
 
 #endif

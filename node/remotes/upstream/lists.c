@@ -184,8 +184,7 @@ bool list_take_page(struct upstream_transfer *transfer)
     } else if (transfer->is_cut ||
                json_parse_foreign(buffer_view(&transfer->body), UPSTREAM_LIST_MAX, VALUES_MAX,
                                   &page, &why) == ERROR_TOO_LARGE) {
-        (void)fail(&why, ERROR_TOO_LARGE,
-                   "a page of %s's list has more than %zu bytes or %zu values",
+        reason_set(&why, "a page of %s's list has more than %zu bytes or %zu values",
                    registry_who(transfer->registry), UPSTREAM_LIST_MAX, VALUES_MAX);
         transfer_end(transfer, ERROR_TOO_LARGE, 0, &why);
         return true;

@@ -14,15 +14,15 @@ bool location_is_same_origin(const char *a, const char *b);
  * ERROR_DENIED: not a URL, not http(s), or http after https. The reason names only the host, since
  * the rest may contain a signature. */
 enum error location_follow(const char *from, struct bytes location, struct buffer *out,
-                           struct reason *why) MUST_USE;
+                           struct reason *why);
 /* The URL of the next page of a list: path and query of the link, but always the host of from,
  * whatever name the registry uses for itself. ERROR_INVALID. */
 enum error location_page(const char *from, struct bytes link, struct buffer *out,
-                         struct reason *why) MUST_USE;
+                         struct reason *why);
 /* The same for a link that continues the list at from: if it names the same list, only its query
  * counts. Artifactory leaves a part out of the path, and Nexus adds one. */
 enum error location_next_page(const char *from, struct bytes link, struct buffer *out,
-                              struct reason *why) MUST_USE;
+                              struct reason *why);
 /* A registry's URL has three parts: "https://host" is its origin, "/artifactory/api/docker/KEY" the
  * path before "/v2/", and "team" the first part of all names. Borrowed from the URL. */
 struct location_parts {

@@ -385,15 +385,14 @@ static void ask_service(struct cached_token *cached, const char *login)
         cached->url = token_url(&registry->challenge, cached->repository, cached->scope);
     }
     if (cached->url == NULL) {
-        (void)fail(&why, ERROR_UNAVAILABLE, "%s does not specify a usable token service",
+        reason_set(&why, "%s does not specify a usable token service",
                    registry_who(cached->registry));
         cached_token_end(cached, ERROR_UNAVAILABLE, 0, &why);
         return;
     }
     if (login[0] != '\0' && !may_get_login(registry, cached->url)) {
         location_host(cached->url, host);
-        (void)fail(&why, ERROR_DENIED,
-                   "%s's token service redirects to %s, which may not receive %s",
+        reason_set(&why, "%s's token service redirects to %s, which may not receive %s",
                    registry_who(cached->registry), host, registry_login_name(cached->registry));
         registry->challenge = (struct challenge){};
         cached_token_end(cached, ERROR_DENIED, 0, &why);
@@ -422,11 +421,9 @@ static void cached_token_ask(struct cached_token *cached, struct bytes login, bo
     base64_encode(login, &text);
     if (!has_bearer && login.size == 0) {
         if (cached->registry->upstream->command != NULL) {
-            (void)fail(&why, ERROR_UNAUTHORIZED, "%s requires a login",
-                       registry_who(cached->registry));
+            reason_set(&why, "%s requires a login", registry_who(cached->registry));
         } else {
-            (void)fail(&why, ERROR_UNAUTHORIZED,
-                       "the upstream requires a login, and the remote has no credentials");
+            reason_set(&why, "the upstream requires a login, and the remote has no credentials");
         }
         cached_token_end(cached, ERROR_UNAUTHORIZED, 0, &why);
     } else if (strcmp(cached->repository, LOGIN_API_BEARER) == 0 ||

@@ -15,7 +15,7 @@ struct registry;
  * being read or run, and login_continue() will be called from the loop; then call this again with
  * has_waited. Others: there is no login. */
 enum error login_source_read(struct registry *registry, bool has_waited, struct buffer *out,
-                             struct reason *why) MUST_USE;
+                             struct reason *why);
 /* The login was refused: run the program again next time. */
 void login_source_forget(struct registry *registry);
 

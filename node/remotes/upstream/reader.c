@@ -53,7 +53,7 @@ static void answer_cb(struct upstream_request *request, enum error error, const 
     if (error == OK && got->is_cut) {
         struct reason endless;
 
-        (void)fail(&endless, ERROR_TOO_LARGE, "a list of %s does not end", call->reader->who);
+        reason_set(&endless, "a list of %s does not end", call->reader->who);
         reader_call_end(call, ERROR_TOO_LARGE, &endless);
     } else {
         reader_call_end(call, error, why);

@@ -34,7 +34,7 @@ struct reader_options {
 
 /* Sends nothing yet. ERROR_INVALID: not a URL with http or https. */
 enum error reader_open(const struct reader_options *options, struct reader **out,
-                       struct reason *why) MUST_USE;
+                       struct reason *why);
 /* After all calls have returned, and all blobs are closed. reader may be NULL. */
 void reader_close(struct reader *reader);
 /* The registry's own URL, and the namespace that the rest of the given URL names, or "". All
@@ -53,15 +53,14 @@ struct reader_answer {
  * UPSTREAM_REPOSITORIES may fail with ERROR_UNSUPPORTED. UPSTREAM_REFERRERS does not look at the
  * tag "sha256-...". */
 enum error reader_ask(struct reader *reader, const struct upstream_ask *ask,
-                      struct reader_answer *answer, struct reason *why) MUST_USE;
+                      struct reader_answer *answer, struct reason *why);
 void reader_answer_release(struct reader_answer *answer);
 
 /* Visit the items on all pages of a product's API, on the calling thread, until visit returns
  * false. Only one page is in memory at a time; incref an item to keep it. Without ask->form
  * there are no items. */
 enum error reader_pages(struct reader *reader, const struct api_ask *ask,
-                        bool (*visit)(void *data, json_t *item), void *data,
-                        struct reason *why) MUST_USE;
+                        bool (*visit)(void *data, json_t *item), void *data, struct reason *why);
 /* Copy the URL of the token service that the registry has named; "": none yet. */
 #define READER_REALM_MAX 1024
 void reader_realm(struct reader *reader, char out[READER_REALM_MAX]);

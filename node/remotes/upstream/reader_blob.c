@@ -44,8 +44,7 @@ static void header_cb(struct upstream_request *request)
 
     if (size >= 0 && (uint64_t)size != blob->size) {
         upstream_cancel(request);
-        (void)fail(&why, ERROR_CORRUPT,
-                   "the content has %" PRId64 " bytes, but the manifest says %" PRIu64, size,
+        reason_set(&why, "the content has %" PRId64 " bytes, but the manifest says %" PRIu64, size,
                    blob->size);
         reader_call_end(&blob->call, ERROR_CORRUPT, &why);
     }

@@ -22,10 +22,10 @@ struct reader_blob_ask {
 /* Waits for the first bytes. A blob takes at most 2 MiB of memory, and is used by one thread at a
  * time. ERROR_CORRUPT, also from a read: it has another size. */
 enum error reader_blob_open(struct reader *reader, const struct reader_blob_ask *ask,
-                            struct reader_blob **out, struct reason *why) MUST_USE;
+                            struct reader_blob **out, struct reason *why);
 /* Read up to size bytes, at least one; *n is 0 at the end. */
 enum error reader_blob_read(struct reader_blob *blob, void *data, size_t size, size_t *n,
-                            struct reason *why) MUST_USE;
+                            struct reason *why);
 void reader_blob_close(struct reader_blob *blob);
 
 #endif

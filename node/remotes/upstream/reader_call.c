@@ -33,7 +33,7 @@ enum error reader_call_result(const struct reader_call *call, struct reason *why
     if (reader->login.size == 0 && (error == ERROR_UNAUTHORIZED || error == ERROR_UNSUPPORTED)) {
         buffer_print(&text, "; give %s", reader->hint);
     }
-    (void)fail(why, error, "%s", buffer_string(&text));
+    reason_set(why, "%s", buffer_string(&text));
     buffer_release(&text);
     return error;
 }

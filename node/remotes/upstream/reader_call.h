@@ -55,6 +55,6 @@ enum error reader_call_result(const struct reader_call *call, struct reason *why
 void reader_call_release(struct reader_call *call);
 /* Check a name, tag or digest: they come from the registry's own lists, and become parts of URLs.
  * ERROR_INVALID. */
-enum error reader_call_check(const char *name, struct reason *why) MUST_USE;
+enum error reader_call_check(const char *name, struct reason *why);
 
 #endif

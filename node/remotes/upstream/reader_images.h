@@ -19,6 +19,6 @@ struct reader_images {
  * number of threads may call it at once. ERROR_UNSUPPORTED: the registry may have images that were
  * not visited; those that were are right. Other errors as of reader.h. */
 enum error reader_images(struct reader *reader, struct reader_images *known, const char *repository,
-                         image_visit visit, void *data, struct reason *why) MUST_USE;
+                         image_visit visit, void *data, struct reason *why);
 
 #endif

@@ -25,7 +25,7 @@ static void end_hidden(struct upstream_transfer *transfer)
 {
     struct reason why;
 
-    (void)fail(&why, ERROR_NOT_FOUND, "%s has no such repository, or hides it from %s",
+    reason_set(&why, "%s has no such repository, or hides it from %s",
                registry_who(transfer->registry),
                transfer->is_own ? registry_login_name(transfer->registry) : "anonymous clients");
     transfer_end_hidden(transfer, &why);
@@ -115,7 +115,7 @@ static void judge_last(struct upstream_transfer *transfer, const struct challeng
         transfer_ask_by_get(transfer);
     } else if (refuses_attachment_tag(transfer)) {
         answer_explain(transfer, "refuses a signature tag", &why);
-        (void)fail(&transfer->why, ERROR_UNAUTHORIZED,
+        reason_set(&transfer->why,
                    "%.300s. The image's signatures are therefore unknown. The registry must allow "
                    "the tags sha256-*, and answer 404 for those that do not exist",
                    why.text);

@@ -462,7 +462,7 @@ struct hop *registry_hop(const struct registry *registry, struct hop_ask ask,
 
     if (!registry_knows(registry, ask.url)) {
         location_host(ask.url, host);
-        (void)fail(&why, ERROR_DENIED,
+        reason_set(&why,
                    "with a proxy, only hosts in the remote's settings are contacted: add %s to its "
                    "auth_hosts if it belongs to %s",
                    host, registry_who(registry));

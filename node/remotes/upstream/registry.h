@@ -78,7 +78,7 @@ struct registry {
 /* Get the remote's registry, with its current settings. ERROR_INVALID: the settings cannot be
  * parsed. */
 enum error registry_of(struct upstream *upstream, const struct remote_record *remote,
-                       struct registry **out, struct reason *why) MUST_USE;
+                       struct registry **out, struct reason *why);
 /* NULL: there were no requests to it. */
 struct registry *registry_find(struct upstream *upstream, struct bytes name);
 void registry_free(struct registry *registry);
@@ -86,14 +86,13 @@ void registry_free(struct registry *registry);
 /* May a request be sent now? If not, returns the reason, and the time until it may. After a pause
  * for failures, one request may test the registry, while others wait for the result. */
 enum error registry_judge(struct registry *registry, enum upstream_kind kind, uint64_t *retry_ms,
-                          struct reason *why) MUST_USE;
+                          struct reason *why);
 /* The same for a request that has waited for a connection since since_ms. */
 enum error registry_judge_queued(const struct registry *registry, enum upstream_kind kind,
-                                 uint64_t since_ms, uint64_t *retry_ms,
-                                 struct reason *why) MUST_USE;
+                                 uint64_t since_ms, uint64_t *retry_ms, struct reason *why);
 /* Only checks whether the upstream limits requests of this kind, for more than a short time. */
 enum error registry_judge_again(const struct registry *registry, enum upstream_kind kind,
-                                uint64_t *retry_ms, struct reason *why) MUST_USE;
+                                uint64_t *retry_ms, struct reason *why);
 /* The time until the upstream takes requests of this kind again; 0: now. */
 uint64_t registry_pause_ms(const struct registry *registry, enum upstream_kind kind);
 void registry_asked(struct registry *registry);

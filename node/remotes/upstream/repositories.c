@@ -217,7 +217,7 @@ static void witness_cb(struct upstream_request *request, enum error error, const
     struct reason problem;
 
     if (request->answer.status == 401) {
-        (void)fail(&problem, ERROR_UNAUTHORIZED,
+        reason_set(&problem,
                    "%s refuses %s (401), and lists only public repositories: use a robot account",
                    listing->api->name, registry_login_name(listing->registry));
         end(listing, ERROR_UNAUTHORIZED, &problem);
@@ -337,7 +337,7 @@ static void try_next_api(struct listing *listing)
         return;
     }
     listing->transfer->is_well = true;
-    (void)fail(&why, ERROR_UNSUPPORTED, "%s",
+    reason_set(&why, "%s",
                listing->told.size > 0
                    ? buffer_string(&listing->told)
                    : "it lists only the repositories of one owner, which you must specify");

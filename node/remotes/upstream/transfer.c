@@ -82,8 +82,7 @@ void transfer_aim(struct upstream_transfer *transfer, const char *path)
     buffer_release(&url);
     if (!registry_trusts(transfer->registry, transfer->start)) {
         location_host(transfer->start, host);
-        (void)fail(&why, ERROR_DENIED, "%s may not receive %s", host,
-                   registry_login_name(transfer->registry));
+        reason_set(&why, "%s may not receive %s", host, registry_login_name(transfer->registry));
         transfer_end(transfer, ERROR_DENIED, 0, &why);
     }
 }
@@ -435,7 +434,7 @@ static bool is_held(struct upstream_transfer *transfer, enum upstream_kind kind)
     if (pause_ms > 0) {
         struct reason why;
 
-        (void)fail(&why, ERROR_BUSY, "%s limits requests (429)", registry_who(transfer->registry));
+        reason_set(&why, "%s limits requests (429)", registry_who(transfer->registry));
         transfer_limited(transfer, pause_ms, &why);
     }
     return pause_ms > 0;
@@ -594,7 +593,7 @@ static void queue_tick(struct upstream_transfer *transfer, uint64_t now)
 
     if (now - transfer->started_ms > most) {
         list_remove(&transfer->turn);
-        (void)fail(&why, ERROR_BUSY, "all %u connections to %s were busy for %" PRIu64 " s",
+        reason_set(&why, "all %u connections to %s were busy for %" PRIu64 " s",
                    REGISTRY_CONNECTIONS(class_of(transfer)), registry_who(transfer->registry),
                    most / 1000);
         transfer->is_local = true;

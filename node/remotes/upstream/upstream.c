@@ -336,7 +336,7 @@ void upstream_fail_all(struct upstream *upstream)
     struct reason why;
     struct list waiting;
 
-    (void)fail(&why, ERROR_UNAVAILABLE, "this node is stopping");
+    reason_set(&why, "this node is stopping");
     list_move(&upstream->transfers, &waiting);
     while (!list_is_empty(&waiting)) {
         struct upstream_transfer *transfer =

@@ -25,14 +25,14 @@ bool account_name_is_plain(struct bytes name);
 
 /* Check a name by which somebody means an account. ERROR_INVALID, with the name here of a person
  * who is called so outside. */
-enum error account_name_check(struct bytes name, struct reason *why) MUST_USE;
+enum error account_name_check(struct bytes name, struct reason *why);
 /* Check the name of something that may be new: it is plain, and not "anonymous". ERROR_INVALID. */
-enum error account_name_check_new(struct bytes name, struct reason *why) MUST_USE;
+enum error account_name_check_new(struct bytes name, struct reason *why);
 /* Check the name of a user, robot or trust rule (TABLE_USERS) or a group (TABLE_GROUPS) that is to
  * be written. OK if it exists. Else as above, and ERROR_EXISTS if another one differs only in case:
  * people would mistake "Alice" for "alice". No new account is called "caisson". */
 enum error account_name_check_in(struct catalog_txn *txn, enum table table, struct bytes name,
-                                 struct reason *why) MUST_USE;
+                                 struct reason *why);
 
 /* Find this name in such a table, or else one that differs only in case. Returns it, as given or in
  * out; empty if there is none. Takes a few seeks, however many names there are. */

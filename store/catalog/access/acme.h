@@ -23,8 +23,7 @@ struct acme_record {
 };
 
 /* Borrowed from the transaction. ERROR_NOT_FOUND: there is none yet. */
-enum error catalog_acme(struct catalog_txn *txn, enum acme_part part,
-                        struct acme_record *out) MUST_USE;
+enum error catalog_acme(struct catalog_txn *txn, enum acme_part part, struct acme_record *out);
 
 /* A new certificate replaces the old one. ERROR_EXISTS: there is an account already, which stays,
  * because members answer challenges with it. */

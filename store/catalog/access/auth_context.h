@@ -54,12 +54,12 @@ void auth_context_add_right(struct buffer *rights, unsigned actions, struct byte
 
 void auth_context_pack(struct buffer *out, const struct auth_context *auth);
 /* out borrows from packed. ERROR_INVALID. */
-enum error auth_context_unpack(struct bytes packed, struct auth_context *out) MUST_USE;
+enum error auth_context_unpack(struct bytes packed, struct auth_context *out);
 
 /* Does the auth context hold in this view, at this time? ERROR_UNAUTHORIZED: the login has ended,
  * or a caller without one has lost a right. ERROR_DENIED: the user has lost a right. */
 enum error auth_context_check(struct catalog_txn *txn, const struct auth_context *auth,
-                              uint64_t now_ms, struct reason *why) MUST_USE;
+                              uint64_t now_ms, struct reason *why);
 /* For an effect that comes later than its command: does the actor still have the account that it
  * had at then_ms, and these rights (auth_context_add_right())? The credential no longer matters.
  * True if there are no rights: in an open cluster, anybody could have sent the command. */

@@ -51,7 +51,7 @@ struct member_certificates {
 
 /* ERROR_NOT_FOUND: the member has not reported yet. */
 enum error catalog_member_certificates(struct catalog_txn *txn, uint64_t member,
-                                       struct member_certificates *out) MUST_USE;
+                                       struct member_certificates *out);
 
 /* Replace the present CA. before: the id of the present one. */
 void command_ca_replace(struct buffer *out, const struct command_id *id, struct bytes actor,

@@ -47,7 +47,7 @@ struct confirmation_news {
 
 /* Borrowed from the transaction. After ERROR_NOT_FOUND, *out is all zeros. */
 enum error catalog_confirmation(struct catalog_txn *txn, const struct external_identity *person,
-                                struct confirmation *out) MUST_USE;
+                                struct confirmation *out);
 /* Would a lapse take anything from the person? It takes the groups; and the account, unless that
  * has a password here, a directory, or a confirmation by another issuer. */
 bool confirmation_is_needed(struct catalog_txn *txn, const struct external_identity *person);

@@ -19,7 +19,7 @@ struct user_record;
 /* ERROR_DENIED: under the name `to`, somebody could do what a deny rule refuses under the name
  * `from`. It reads all users and groups. */
 enum error deny_rules_check_rename(struct catalog_txn *txn, struct bytes from, struct bytes to,
-                                   struct reason *why) MUST_USE;
+                                   struct reason *why);
 
 /* For a dry run: appends a sentence to warnings for each group whose deny rules stop applying to
  * somebody. before: the state without the difference. */

@@ -37,10 +37,10 @@ struct external_identity {
 
 /* The account of the person with this id in the provider. Borrowed from the transaction. */
 enum error catalog_external_by_id(struct catalog_txn *txn, struct bytes provider, struct bytes id,
-                                  struct external_identity *out) MUST_USE;
+                                  struct external_identity *out);
 /* The provider's latest data about a user. */
 enum error catalog_external_identity(struct catalog_txn *txn, struct bytes user,
-                                     struct bytes provider, struct external_identity *out) MUST_USE;
+                                     struct bytes provider, struct external_identity *out);
 /* A user's identities, by provider. Borrowed from the transaction. */
 #define EXTERNAL_IDENTITY_FOR_EACH(person, txn, user)                                              \
     RECORD_FOR_EACH (person, external_cursor(txn, user), external_next)
@@ -62,7 +62,7 @@ size_t external_groups_most(struct catalog_txn *txn);
 struct bytes external_name_here(struct catalog_txn *txn, struct bytes user, char *text);
 /* May a first login at the provider have that account? ERROR_CONFLICT: it is somebody else's. */
 enum error external_name_check(struct catalog_txn *txn, struct bytes user, struct bytes provider,
-                               struct reason *why) MUST_USE;
+                               struct reason *why);
 
 /* A person logged in through an identity provider: create the account, or update it. person->user:
  * the name for a new account. The result's body is the account's name, packed. ERROR_CONFLICT: the

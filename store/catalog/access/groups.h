@@ -33,8 +33,7 @@ struct group_record {
     uint64_t revision;    /* As for users: USER_ANY, USER_NEW. */
 };
 
-enum error catalog_group(struct catalog_txn *txn, struct bytes name,
-                         struct group_record *out) MUST_USE;
+enum error catalog_group(struct catalog_txn *txn, struct bytes name, struct group_record *out);
 
 /* Visit every list of grants that applies to a subject: its own (through is empty), those of its
  * groups, also through other groups, and those of "anonymous". Borrowed from txn. */

@@ -14,8 +14,7 @@ struct command_id;
 struct user_record;
 
 /* The bcrypt hash, borrowed from the transaction. ERROR_NOT_FOUND: the user has none. */
-enum error catalog_imported(struct catalog_txn *txn, struct bytes name,
-                            struct bytes *hash) MUST_USE;
+enum error catalog_imported(struct catalog_txn *txn, struct bytes name, struct bytes *hash);
 
 /* A new user with that hash. user: name, bindings and person. ERROR_CONFLICT: the name is taken. */
 void command_user_import(struct buffer *out, const struct command_id *id, struct bytes actor,

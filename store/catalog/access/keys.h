@@ -29,16 +29,14 @@ struct login_key {
 };
 
 /* The key of a person with this hash. Borrowed from the transaction. */
-enum error catalog_key(struct catalog_txn *txn, struct bytes hash, struct login_key *out) MUST_USE;
+enum error catalog_key(struct catalog_txn *txn, struct bytes hash, struct login_key *out);
 /* The same for the first key whose hash starts with prefix. ERROR_NOT_FOUND. */
 enum error catalog_key_starting(struct catalog_txn *txn, struct bytes prefix,
-                                struct login_key *out) MUST_USE;
+                                struct login_key *out);
 /* The key of a person who is not blocked, or of a robot: a login. */
-enum error catalog_login_key(struct catalog_txn *txn, struct bytes hash,
-                             struct login_key *out) MUST_USE;
+enum error catalog_login_key(struct catalog_txn *txn, struct bytes hash, struct login_key *out);
 /* Find a key by its name, "alice@laptop". */
-enum error catalog_key_named(struct catalog_txn *txn, struct bytes name,
-                             struct login_key *out) MUST_USE;
+enum error catalog_key_named(struct catalog_txn *txn, struct bytes name, struct login_key *out);
 /* The keys of an owner, or (empty) of all people, including expired ones, by name. Borrowed from
  * the transaction. */
 #define LOGIN_KEY_FOR_EACH(key, txn, owner)                                                        \

@@ -39,7 +39,7 @@ struct identity_provider {
 
 /* Borrowed from the transaction. */
 enum error catalog_provider(struct catalog_txn *txn, struct bytes name,
-                            struct identity_provider *out) MUST_USE;
+                            struct identity_provider *out);
 /* By name. Borrowed from the transaction. */
 #define PROVIDER_FOR_EACH(provider, txn)                                                           \
     RECORD_FOR_EACH (provider, table_cursor_under(txn, TABLE_PROVIDERS, BYTES_NONE), provider_next)

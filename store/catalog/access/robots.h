@@ -33,8 +33,7 @@ bool catalog_is_robot(struct catalog_txn *txn, struct bytes name);
 /* Is the user such a robot, whose person was removed or disabled? */
 bool robot_lacks_person(struct catalog_txn *txn, const struct user_record *user);
 /* Borrowed from the transaction. */
-enum error catalog_robot_key(struct catalog_txn *txn, struct bytes hash,
-                             struct robot_key *out) MUST_USE;
+enum error catalog_robot_key(struct catalog_txn *txn, struct bytes hash, struct robot_key *out);
 /* The robot's keys, oldest first, including expired ones; returns their number. */
 size_t catalog_robot_keys(struct catalog_txn *txn, struct bytes robot,
                           struct robot_key out[ROBOT_KEYS_MAX]);

@@ -20,7 +20,7 @@ struct seal_secret {
 };
 
 /* The present secret, borrowed from the transaction. ERROR_NOT_FOUND before cluster.create. */
-enum error catalog_seal_secret(struct catalog_txn *txn, struct bytes *secret) MUST_USE;
+enum error catalog_seal_secret(struct catalog_txn *txn, struct bytes *secret);
 /* Steps from a zeroed *secret to the present secret, and from there to ever older ones. Returns
  * false at the end. */
 bool seal_secret_next(struct catalog_txn *txn, struct seal_secret *secret);

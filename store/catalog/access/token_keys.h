@@ -22,8 +22,7 @@ struct token_key {
 };
 
 /* made_ms 0: the newest. Borrowed from the transaction. */
-enum error catalog_token_key(struct catalog_txn *txn, uint64_t made_ms,
-                             struct token_key *out) MUST_USE;
+enum error catalog_token_key(struct catalog_txn *txn, uint64_t made_ms, struct token_key *out);
 
 /* Does the cluster need a new key before it signs anything at this stamp? */
 bool catalog_token_key_is_due(struct catalog_txn *txn, uint64_t stamp_ms);

@@ -28,8 +28,7 @@ struct trust_rule {
 };
 
 /* Borrowed from the transaction. */
-enum error catalog_trust_rule(struct catalog_txn *txn, struct bytes name,
-                              struct trust_rule *out) MUST_USE;
+enum error catalog_trust_rule(struct catalog_txn *txn, struct bytes name, struct trust_rule *out);
 /* By name. Borrowed from the transaction. */
 #define TRUST_RULE_FOR_EACH(rule, txn)                                                             \
     RECORD_FOR_EACH (rule, table_cursor_under(txn, TABLE_TRUST, BYTES_NONE), trust_rule_next)

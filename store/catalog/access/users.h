@@ -65,8 +65,7 @@ void user_block(const struct command_context *context, struct bytes name, bool i
 /* Read a record of TABLE_USERS. */
 void user_record_unpack(struct bytes name, struct bytes value, struct user_record *out);
 
-enum error catalog_user(struct catalog_txn *txn, struct bytes name,
-                        struct user_record *out) MUST_USE;
+enum error catalog_user(struct catalog_txn *txn, struct bytes name, struct user_record *out);
 /* By name, with robots and the users of trust rules. Borrowed from the transaction. */
 #define USER_FOR_EACH(user, txn)                                                                   \
     RECORD_FOR_EACH (user, table_cursor_under(txn, TABLE_USERS, BYTES_NONE), user_next)

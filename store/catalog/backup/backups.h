@@ -28,7 +28,7 @@ struct backup_record {
 
 /* ERROR_NOT_FOUND: there is none with that name, or it has ended. */
 enum error catalog_backup(struct catalog_txn *txn, struct bytes name, uint64_t now_stamp_ms,
-                          struct backup_record *out) MUST_USE;
+                          struct backup_record *out);
 /* The stamp until which backups hold up the collection; 0: none does. */
 uint64_t catalog_backups_until(struct catalog_txn *txn, uint64_t now_stamp_ms);
 

@@ -60,7 +60,7 @@ struct evict_result {
     uint64_t images, manifests, blobs, tags;
     uint64_t bytes; /* Freed in the repositories. */
 };
-enum error evict_result_read(struct bytes body, struct evict_result *out) MUST_USE;
+enum error evict_result_read(struct bytes body, struct evict_result *out);
 
 /* --- for the catalog's own files -------------------------------------------------------------- */
 

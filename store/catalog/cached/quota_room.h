@@ -16,11 +16,11 @@ struct reference;
  * too large to be there already is refused. now_ms: the log's time, for leases. */
 enum error catalog_quota_room(struct catalog_txn *txn, struct bytes repository,
                               const struct digest *digest, uint64_t size, uint64_t now_ms,
-                              struct reason *why) MUST_USE;
+                              struct reason *why);
 
 /* The same for a new manifest of this size: with it, the blobs that it refers to begin to count. */
 enum error catalog_quota_manifest_room(struct catalog_txn *txn, struct bytes repository,
                                        uint64_t size, const struct reference *references, size_t n,
-                                       uint64_t now_ms, struct reason *why) MUST_USE;
+                                       uint64_t now_ms, struct reason *why);
 
 #endif

@@ -21,7 +21,7 @@ struct catalog_txn;
 /* The index of the last entry that changed settings; 0: none since LEVEL_6. */
 uint64_t catalog_settings_index(struct catalog_txn *txn);
 /* ERROR_CONFLICT if settings have changed after this index. 0 passes always. */
-enum error settings_check_seen(struct catalog_txn *txn, uint64_t seen, struct reason *why) MUST_USE;
+enum error settings_check_seen(struct catalog_txn *txn, uint64_t seen, struct reason *why);
 
 /* seen: catalog_settings_index() of the view that the commands were made from. commands: from their
  * encoders; the bundle's id, actor and address replace theirs. ERROR_CONFLICT: settings have
@@ -30,13 +30,12 @@ enum error settings_check_seen(struct catalog_txn *txn, uint64_t seen, struct re
 void command_bundle(struct buffer *out, const struct command_id *id, struct bytes actor,
                     uint64_t seen, const struct bytes *commands, size_t n);
 /* The kind and the borrowed body of an encoded command, as a bundle carries it. ERROR_INVALID. */
-enum error command_body_read(struct bytes command, enum command_kind *kind,
-                             struct bytes *body) MUST_USE;
+enum error command_body_read(struct bytes command, enum command_kind *kind, struct bytes *body);
 /* The number of the refused command, from 0 on; *text: why. -1: the bundle itself was refused. */
 int bundle_refused(const struct command_result *result, const char **text);
 /* The result of each command: a packed array of their bodies, nil for none. n: of the bundle.
  * ERROR_INVALID. */
-enum error bundle_bodies(struct bytes body, struct bytes *out, size_t n) MUST_USE;
+enum error bundle_bodies(struct bytes body, struct bytes *out, size_t n);
 
 /* --- for the catalog's own files -------------------------------------------------------------- */
 

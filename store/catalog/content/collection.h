@@ -110,7 +110,7 @@ struct collect_result {
     uint64_t links;  /* Removed from repositories. */
     uint64_t blobs, bytes;
 };
-enum error collect_result_read(struct bytes body, struct collect_result *out) MUST_USE;
+enum error collect_result_read(struct bytes body, struct collect_result *out);
 
 /* The last collection, whichever member led: all removals without a pause of
  * COLLECTION_PAUSE_MS. */

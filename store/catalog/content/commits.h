@@ -26,7 +26,7 @@ bool image_commit_next(struct table_cursor *cursor, struct bytes *commit, struct
 
 /* ERROR_NOT_FOUND: none was reported. Borrowed from the transaction. */
 enum error catalog_commit_of(struct catalog_txn *txn, const struct digest *digest,
-                             struct bytes *commit) MUST_USE;
+                             struct bytes *commit);
 
 /* ERROR_INVALID: not a commit. ERROR_MANIFEST_UNKNOWN: there is no such content. */
 void command_image_commit(struct buffer *out, const struct command_id *id, struct bytes actor,

@@ -38,8 +38,8 @@ void link_make(struct catalog_txn *txn, struct bytes repository, const struct di
 /* Remove a link, which must exist. The content's record must still exist too, because its size is
  * subtracted from the repository's usage. True: nothing uses the content any more
  * (store/catalog/content/grace.h). */
-bool link_remove(struct catalog_txn *txn, struct bytes repository,
-                 const struct digest *digest) MUST_USE;
+[[nodiscard]] bool link_remove(struct catalog_txn *txn, struct bytes repository,
+                               const struct digest *digest);
 /* The number of manifests in the repository that refer to the digest, and a change of it by one. */
 uint64_t reference_count(struct catalog_txn *txn, struct bytes repository,
                          const struct digest *digest);

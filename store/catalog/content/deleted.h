@@ -34,8 +34,7 @@ struct deleted_manifest {
 
 /* ERROR_NOT_FOUND. Borrowed. */
 enum error catalog_deleted_manifest(struct catalog_txn *txn, struct bytes repository,
-                                    const struct digest *digest,
-                                    struct deleted_manifest *out) MUST_USE;
+                                    const struct digest *digest, struct deleted_manifest *out);
 
 /* The deleted manifests of all repositories, by digest. */
 #define DELETED_FOR_EACH(deleted, txn)                                                             \
@@ -77,7 +76,7 @@ void deleted_note(const struct command_context *context, struct bytes repository
 /* The content is gone. */
 void deleted_forget(struct catalog_txn *txn, const struct digest *digest);
 /* The repository was renamed at before_ms: move at most max of its records. True: none is left. */
-bool deleted_rename(struct catalog_txn *txn, struct bytes from, struct bytes to, uint64_t before_ms,
-                    size_t max) MUST_USE;
+[[nodiscard]] bool deleted_rename(struct catalog_txn *txn, struct bytes from, struct bytes to,
+                                  uint64_t before_ms, size_t max);
 
 #endif

@@ -41,7 +41,7 @@ bool grace_first_due(struct catalog_txn *txn, uint64_t now_ms, struct grace_due 
 /* Change catalog_uses() by one. content_unref() returns true for the last use: unless the caller
  * drops the content too, it must then begin the content's own grace period (grace_grant()). */
 void content_ref(struct catalog_txn *txn, const struct digest *digest);
-bool content_unref(struct catalog_txn *txn, const struct digest *digest) MUST_USE;
+[[nodiscard]] bool content_unref(struct catalog_txn *txn, const struct digest *digest);
 
 /* The stamp of the current command. */
 uint64_t command_stamp(const struct catalog_txn *txn);

@@ -75,11 +75,11 @@ uint64_t catalog_stored_bytes(struct catalog_txn *txn);
 
 /* The record of a blob of the repository. ERROR_REPOSITORY_UNKNOWN, ERROR_BLOB_UNKNOWN. */
 enum error catalog_linked_blob(struct catalog_txn *txn, struct bytes repository,
-                               const struct digest *digest, struct blob_record *out) MUST_USE;
+                               const struct digest *digest, struct blob_record *out);
 /* The record of a blob or manifest, whichever repository has it. For upkeep: what users see must
  * not depend on other repositories (node/http/handler/pull_rule.h). */
 enum error catalog_blob(struct catalog_txn *txn, const struct digest *digest,
-                        struct blob_record *out) MUST_USE;
+                        struct blob_record *out);
 
 /* Records of all content in the order of digests, after one (algorithm 0: from the start). */
 #define BLOB_FOR_EACH(digest, blob, txn, after)                                                    \

@@ -79,21 +79,21 @@ void image_cursor_open(struct image_cursor *cursor, struct catalog_txn *txn,
 void image_cursor_keep_old_limit(struct image_cursor *cursor, unsigned depth_max);
 
 /* Move to the next manifest that the repository has. Returns false at the end. */
-bool image_cursor_next(struct image_cursor *cursor) MUST_USE;
+[[nodiscard]] bool image_cursor_next(struct image_cursor *cursor);
 
 /* Leave out the children and referrers of the current manifest. */
 void image_cursor_skip(struct image_cursor *cursor);
 
 /* Release the cursor, also before its end. ERROR_TOO_LARGE: the walk stopped short, and why (which
  * may be NULL) names the limit. Missing manifests are not an error: see has_missing. */
-enum error image_cursor_close(struct image_cursor *cursor, struct reason *why) MUST_USE;
+enum error image_cursor_close(struct image_cursor *cursor, struct reason *why);
 
 /* Would a walk over the image have to pay? Jobs let such an image end a
  * command, so that apply does not walk over many of them at once. */
 bool image_is_large(struct catalog_txn *txn, struct bytes repository, const struct digest *root);
 
 /* Returns ERROR_TOO_LARGE, with the sentence that names IMAGE_DEPTH_MAX. why may be NULL. */
-enum error image_fail_too_deep(struct reason *why) MUST_USE;
+enum error image_fail_too_deep(struct reason *why);
 
 /* Does the manifest have the media type of an index? Only such manifests have children. */
 bool manifest_has_index_type(const struct manifest_record *manifest);

@@ -18,12 +18,12 @@ struct outcome;
 /* Check the longest path through the stored indexes of an image. ERROR_TOO_LARGE: why, which may be
  * NULL, names the limit. Always OK below LEVEL_8. */
 enum error image_check_depth(struct catalog_txn *txn, struct bytes repository,
-                             const struct digest *root, struct reason *why) MUST_USE;
+                             const struct digest *root, struct reason *why);
 
 /* manifest_make() with that check. An index that the repository already has is not checked, so that
  * it can still be tagged and repaired. False: the outcome has failed, which undoes the command. */
-bool manifest_admit(const struct command_context *context, struct bytes repository,
-                    const struct digest *digest, const struct manifest_record *facts,
-                    struct outcome *outcome) MUST_USE;
+[[nodiscard]] bool manifest_admit(const struct command_context *context, struct bytes repository,
+                                  const struct digest *digest, const struct manifest_record *facts,
+                                  struct outcome *outcome);
 
 #endif

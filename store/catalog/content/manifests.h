@@ -68,7 +68,7 @@ struct made_manifest {
 
 /* The record of a manifest in the repository. */
 enum error catalog_manifest(struct catalog_txn *txn, struct bytes repository,
-                            const struct digest *digest, struct manifest_record *out) MUST_USE;
+                            const struct digest *digest, struct manifest_record *out);
 
 /* All manifests of the repository, by digest. */
 #define MANIFEST_FOR_EACH(digest, manifest, txn, repository)                                       \

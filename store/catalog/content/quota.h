@@ -42,7 +42,7 @@ void catalog_usage(struct catalog_txn *txn, struct bytes repository, struct usag
  * quota. */
 void catalog_usage_of(struct catalog_txn *txn, struct bytes glob, struct usage *out);
 /* The quota with exactly this pattern. ERROR_NOT_FOUND. */
-enum error catalog_quota(struct catalog_txn *txn, struct bytes glob, struct quota *out) MUST_USE;
+enum error catalog_quota(struct catalog_txn *txn, struct bytes glob, struct quota *out);
 
 /* All quotas, in bytewise order of their patterns. */
 #define QUOTA_FOR_EACH(glob, quota, txn)                                                           \

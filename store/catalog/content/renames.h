@@ -31,7 +31,7 @@ struct alias {
 };
 
 /* Look up an alias. ERROR_NOT_FOUND: the name is not an alias (any more). */
-enum error catalog_alias(struct catalog_txn *txn, struct bytes name, struct alias *out) MUST_USE;
+enum error catalog_alias(struct catalog_txn *txn, struct bytes name, struct alias *out);
 
 /* All aliases in effect, in bytewise order. */
 #define ALIAS_FOR_EACH(alias, txn)                                                                 \

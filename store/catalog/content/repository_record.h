@@ -22,7 +22,7 @@ struct repository_record {
 
 /* ERROR_REPOSITORY_UNKNOWN. */
 enum error catalog_repository(struct catalog_txn *txn, struct bytes repository,
-                              struct repository_record *out) MUST_USE;
+                              struct repository_record *out);
 /* The time since when something has been in the repository's stage, if it has been in the
  * repository since since_ms. Gates that wait count from here. */
 uint64_t catalog_in_stage_since(struct catalog_txn *txn, struct bytes repository,

@@ -34,7 +34,7 @@ bool retired_exist(struct catalog_txn *txn);
 /* Remove the tag; if it was the manifest's last one, retire the manifest for undo_ms, but at least
  * for a grace period. ERROR_MANIFEST_UNKNOWN: there is no such tag. */
 enum error tag_retire(const struct command_context *context, struct bytes repository,
-                      struct bytes tag, uint64_t undo_ms) MUST_USE;
+                      struct bytes tag, uint64_t undo_ms);
 /* Limit the undo periods that are running to what undo_of() returns for their manifests, or
  * UINT64_MAX for no limit. It is asked in the order of repositories, before anything changes. */
 typedef uint64_t (*undo_of_cb)(void *data, struct bytes repository, const struct digest *digest);

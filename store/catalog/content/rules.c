@@ -101,7 +101,7 @@ bool write_rule_is_of_receipts(const struct write_rule *rule, struct bytes repos
     if (rule->mode != WRITE_PROMOTION_ONLY || rule->stage.size > 0) {
         return false;
     }
-    (void)fail(why, ERROR_DENIED,
+    reason_set(why,
                "repository " BYTES_FMT " stores the receipts of pipeline " BYTES_FMT
                ", and only the cluster can write to it",
                BYTES_ARG(repository), BYTES_ARG(rule->pipeline));

@@ -37,7 +37,7 @@ struct tag_interval {
 };
 
 enum error catalog_tag(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
-                       struct tag_record *out) MUST_USE;
+                       struct tag_record *out);
 /* The time of the last push with this tag: pushing the same image again does not move the tag, but
  * counts for retention. record: from catalog_tag(). */
 uint64_t catalog_tag_pushed(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
@@ -59,7 +59,7 @@ struct bytes catalog_next_with_history(struct catalog_txn *txn, struct bytes las
 
 /* The current interval of a tag. Same errors as catalog_tag(). */
 enum error catalog_tag_interval(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
-                                struct tag_interval *out) MUST_USE;
+                                struct tag_interval *out);
 
 /* Does the tag name another image than this one, or did it before one of its last moves? */
 bool tag_has_moved(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
@@ -155,14 +155,14 @@ void tag_forget_previous(const struct command_context *context, struct bytes rep
 
 /* Remove the tag. ERROR_MANIFEST_UNKNOWN when it does not exist. */
 enum error tag_clear(const struct command_context *context, struct bytes repository,
-                     struct bytes tag) MUST_USE;
+                     struct bytes tag);
 /* Check at most max intervals, from the key *from on, of repositories whose names begin with the
  * prefix; remove those that ended before before_ms and whose manifest is gone. True: there are no
  * more; otherwise *from is the place to continue. */
-bool tag_intervals_forget(struct catalog_txn *txn, struct bytes prefix, uint64_t before_ms,
-                          size_t max, struct table_key *from) MUST_USE;
+[[nodiscard]] bool tag_intervals_forget(struct catalog_txn *txn, struct bytes prefix,
+                                        uint64_t before_ms, size_t max, struct table_key *from);
 /* Remove at most max tags that point at the digest. True: none is left. */
-bool tags_clear_of(const struct command_context *context, struct bytes repository,
-                   const struct digest *digest, size_t max) MUST_USE;
+[[nodiscard]] bool tags_clear_of(const struct command_context *context, struct bytes repository,
+                                 const struct digest *digest, size_t max);
 
 #endif

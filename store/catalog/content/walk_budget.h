@@ -30,12 +30,12 @@ struct walk_budget {
 
 /* Returns what walk_budget_end() needs. Budgets nest, and an inner one also counts against the
  * outer one. In apply, this does nothing. */
-struct walk_budget walk_budget_begin(struct catalog_txn *txn, uint64_t steps) MUST_USE;
+[[nodiscard]] struct walk_budget walk_budget_begin(struct catalog_txn *txn, uint64_t steps);
 /* Returns false if a walk has stopped short at this budget, or at an outer one. */
 bool walk_budget_end(struct catalog_txn *txn, struct walk_budget outer);
 
 /* Takes n steps from those that the walk has free, or else from the budget. False: it must stop. */
-bool walk_steps(struct catalog_txn *txn, size_t *n_free, size_t n) MUST_USE;
+[[nodiscard]] bool walk_steps(struct catalog_txn *txn, size_t *n_free, size_t n);
 /* The steps that this transaction has had to pay for, also without a budget. */
 uint64_t walk_steps_paid(const struct catalog_txn *txn);
 /* Would the next step that is not free fail? */

@@ -53,8 +53,7 @@ struct webhook_record {
 };
 
 /* ERROR_NOT_FOUND. All strings are borrowed from the transaction. */
-enum error catalog_webhook(struct catalog_txn *txn, struct bytes name,
-                           struct webhook_record *out) MUST_USE;
+enum error catalog_webhook(struct catalog_txn *txn, struct bytes name, struct webhook_record *out);
 /* By name. Borrowed from the transaction. */
 #define WEBHOOK_FOR_EACH(record, txn)                                                              \
     RECORD_FOR_EACH (record, table_cursor_under(txn, TABLE_WEBHOOKS, BYTES_NONE), webhook_next)
@@ -68,7 +67,7 @@ bool webhook_url_origin(struct bytes url, struct buffer *out);
 
 /* The rules of webhook.put for name and settings. ERROR_INVALID with a sentence, which never has
  * the URL. */
-enum error webhook_check(const struct webhook_record *record, struct reason *why) MUST_USE;
+enum error webhook_check(const struct webhook_record *record, struct reason *why);
 
 /* Add or change a webhook. A new one begins at the end of the event log; a changed one keeps its
  * state. ERROR_INVALID with a sentence. ERROR_DENIED: there are WEBHOOKS_MAX already. */

@@ -20,7 +20,7 @@ struct json_t;
 /* rows: all command kinds of the program (borrowed). ERROR_IO, ERROR_FULL; ERROR_UNSUPPORTED: this
  * program does not know the cluster's level (store/catalog/level.h). */
 enum error catalog_open(const char *directory, const struct command_row *const *rows, size_t n_rows,
-                        struct catalog **out, struct reason *why) MUST_USE;
+                        struct catalog **out, struct reason *why);
 /* Clean stop: verify, sync, mark, close. A damaged catalog is logged, and gets no marker. */
 void catalog_close(struct catalog *catalog);
 

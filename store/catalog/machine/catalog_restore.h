@@ -16,7 +16,7 @@ struct catalog;
 enum error catalog_restore(struct catalog *catalog, uint64_t index,
                            enum error (*source)(void *source_data, void *out, size_t size,
                                                 size_t *n),
-                           void *source_data, struct reason *why) MUST_USE;
+                           void *source_data, struct reason *why);
 
 /* Reads a snapshot like catalog_restore(), but stores nothing. Any thread may call it. Returns
  * ERROR_CORRUPT if it is damaged, ERROR_UNSUPPORTED if it needs a newer version, or the error of
@@ -24,6 +24,6 @@ enum error catalog_restore(struct catalog *catalog, uint64_t index,
 enum error catalog_restore_check(uint64_t index,
                                  enum error (*source)(void *source_data, void *out, size_t size,
                                                       size_t *n),
-                                 void *source_data, struct reason *why) MUST_USE;
+                                 void *source_data, struct reason *why);
 
 #endif

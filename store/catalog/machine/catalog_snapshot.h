@@ -16,7 +16,7 @@ struct catalog_view *catalog_view_open(struct catalog *catalog, uint64_t *index)
  * piece. */
 enum error catalog_view_write(struct catalog_view *view,
                               enum error (*sink)(void *sink_data, struct bytes piece),
-                              void *sink_data, struct reason *why) MUST_USE;
+                              void *sink_data, struct reason *why);
 /* The view's transaction, for reading the same state. It belongs to the view. */
 struct catalog_txn *catalog_view_txn(struct catalog_view *view);
 /* True if the file of the view was deleted while it was in use. This may wait for the disk. */
@@ -26,6 +26,6 @@ void catalog_view_close(struct catalog_view *view);
 /* The index of the last entry in a snapshot. beginning: its first SNAPSHOT_HEAD_MAX bytes, or all.
  * ERROR_CORRUPT: not a snapshot of a catalog. */
 #define SNAPSHOT_HEAD_MAX 64u
-enum error catalog_snapshot_index(struct bytes beginning, uint64_t *index) MUST_USE;
+enum error catalog_snapshot_index(struct bytes beginning, uint64_t *index);
 
 #endif

@@ -47,10 +47,10 @@ void inventory_list(struct catalog_txn *txn, inventory_visit visit, void *data);
 
 /* Pass the inventory to sink in pieces, and return the first error of sink. */
 enum error inventory_write(struct catalog_txn *txn, uint64_t time_ms, const struct digest *state,
-                           enum error (*sink)(void *data, struct bytes piece), void *data) MUST_USE;
+                           enum error (*sink)(void *data, struct bytes piece), void *data);
 /* ERROR_CORRUPT: the text is damaged or incomplete. ERROR_UNSUPPORTED: it is intact, but this
  * program does not understand all of it; some items may have been visited by then. */
 enum error inventory_read(struct bytes text, struct inventory_head *head, inventory_visit visit,
-                          void *data, struct reason *why) MUST_USE;
+                          void *data, struct reason *why);
 
 #endif

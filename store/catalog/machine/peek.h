@@ -27,6 +27,6 @@ struct catalog_peek {
  * is no catalog, or the node is not running (is_running) and was not stopped cleanly, so that only
  * its next start rebuilds the catalog. ERROR_IO, ERROR_CORRUPT. */
 enum error catalog_peek(const char *directory, bool is_running, struct catalog_peek *peek,
-                        struct reason *why) MUST_USE;
+                        struct reason *why);
 
 #endif

@@ -42,7 +42,7 @@ struct mirrored {
     RECORD_FOR_EACH (record, table_cursor_under(txn, TABLE_MIRRORED, BYTES_NONE), mirrored_next)
 bool mirrored_next(struct table_cursor *cursor, struct mirrored *out);
 enum error catalog_mirrored_one(struct catalog_txn *txn, struct bytes repository,
-                                struct bytes mirror, struct mirrored *out) MUST_USE;
+                                struct bytes mirror, struct mirrored *out);
 struct mirrored_tag {
     struct bytes name;
     struct digest digest; /* The last completely fetched image; algorithm 0: none yet. */

@@ -23,8 +23,7 @@ struct mirror_record {
 };
 
 /* ERROR_NOT_FOUND. All strings are borrowed from the transaction. */
-enum error catalog_mirror(struct catalog_txn *txn, struct bytes name,
-                          struct mirror_record *out) MUST_USE;
+enum error catalog_mirror(struct catalog_txn *txn, struct bytes name, struct mirror_record *out);
 /* By name. Borrowed from the transaction. */
 #define MIRROR_FOR_EACH(mirror, txn)                                                               \
     RECORD_FOR_EACH (mirror, table_cursor_under(txn, TABLE_MIRRORS, BYTES_NONE), mirror_next)

@@ -29,7 +29,7 @@ struct receipt {
 };
 
 /* ERROR_NOT_FOUND. All bytes are borrowed from the transaction. */
-enum error catalog_receipt(struct catalog_txn *txn, struct bytes id, struct receipt *out) MUST_USE;
+enum error catalog_receipt(struct catalog_txn *txn, struct bytes id, struct receipt *out);
 /* The receipts that name an image, oldest promotion first. */
 #define RECEIPT_FOR_EACH(receipt, txn, image)                                                      \
     RECORD_FOR_EACH (receipt, receipt_cursor(txn, image), receipt_next)

@@ -15,10 +15,9 @@ struct command_row;
  * catalog_open(). */
 enum error catalog_open_copy(const char *from, const char *to,
                              const struct command_row *const *rows, size_t n_rows,
-                             struct catalog **out, struct reason *why) MUST_USE;
+                             struct catalog **out, struct reason *why);
 /* Replaces such a copy in its directory with an empty catalog. *copy is NULL after an error. */
-enum error catalog_empty_copy(const char *directory, struct catalog **copy,
-                              struct reason *why) MUST_USE;
+enum error catalog_empty_copy(const char *directory, struct catalog **copy, struct reason *why);
 /* The term of the last entry with commands in the catalog, or 0 if it is empty. */
 uint64_t catalog_applied_term(const struct catalog *catalog);
 

@@ -40,8 +40,7 @@ struct mirror_settings {
 
 /* ERROR_INVALID with a sentence; then there is nothing to release. apply reads settings too, so all
  * versions with the same feature level must agree whether a text is valid. */
-enum error mirror_settings_read(struct bytes json, struct mirror_settings *out,
-                                struct reason *why) MUST_USE;
+enum error mirror_settings_read(struct bytes json, struct mirror_settings *out, struct reason *why);
 void mirror_settings_release(struct mirror_settings *settings);
 /* Append the JSON for mirror_settings_read(). */
 void mirror_settings_write(struct buffer *out, const struct mirror_settings *settings);

@@ -51,8 +51,7 @@ struct remote_settings {
 void remote_settings_default(struct remote_settings *out);
 /* Strict: unknown members, wrong types and values out of range are ERROR_INVALID with a sentence.
  * Release *out if it is OK. */
-enum error remote_settings_read(struct bytes json, struct remote_settings *out,
-                                struct reason *why) MUST_USE;
+enum error remote_settings_read(struct bytes json, struct remote_settings *out, struct reason *why);
 void remote_settings_release(struct remote_settings *settings);
 /* Append the JSON for remote_settings_read(). */
 void remote_settings_write(struct buffer *out, const struct remote_settings *settings);
@@ -80,10 +79,10 @@ struct bytes remote_upstream_name(struct bytes repository);
 /* Refuse members of object that are not in allowed, which ends with NULL. place: the object's name
  * in errors, "the remote". */
 enum error remote_check_members(const json_t *object, const char *place, const char *const *allowed,
-                                struct reason *why) MUST_USE;
+                                struct reason *why);
 /* Read a member that is a list of texts, borrowed from object; a missing one adds nothing. */
 enum error remote_take_names(const json_t *object, const char *place, const char *key,
-                             struct remote_names *out, struct reason *why) MUST_USE;
+                             struct remote_names *out, struct reason *why);
 void remote_put_names(json_t *object, const char *key, const struct remote_names *names);
 
 #endif

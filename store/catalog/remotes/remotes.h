@@ -39,8 +39,7 @@ struct remote_record {
 };
 
 /* ERROR_NOT_FOUND. All strings are borrowed from the transaction. */
-enum error catalog_remote(struct catalog_txn *txn, struct bytes name,
-                          struct remote_record *out) MUST_USE;
+enum error catalog_remote(struct catalog_txn *txn, struct bytes name, struct remote_record *out);
 /* By name. Borrowed from the transaction. */
 #define REMOTE_FOR_EACH(remote, txn)                                                               \
     RECORD_FOR_EACH (remote, table_cursor_under(txn, TABLE_REMOTES, BYTES_NONE), remote_next)

@@ -26,6 +26,6 @@ struct removal_result {
  * nothing was removed. ERROR_REPOSITORY_UNKNOWN. Needs LEVEL_7. */
 void command_repository_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
                                struct bytes repository, const struct digest *from);
-enum error removal_result_read(struct bytes body, struct removal_result *out) MUST_USE;
+enum error removal_result_read(struct bytes body, struct removal_result *out);
 
 #endif

@@ -40,11 +40,11 @@ struct name_resolution {
 };
 
 /* is_write: for a push or a deletion. False: the repository's name would be too long. */
-bool name_resolve(struct catalog_txn *txn, struct bytes used, bool is_write,
-                  struct name_resolution *out) MUST_USE;
+[[nodiscard]] bool name_resolve(struct catalog_txn *txn, struct bytes used, bool is_write,
+                                struct name_resolution *out);
 /* The same for the name that a member has in a virtual repository; keeps out->virtual_state. */
-bool name_resolve_member(struct catalog_txn *txn, struct bytes given,
-                         struct name_resolution *out) MUST_USE;
+[[nodiscard]] bool name_resolve_member(struct catalog_txn *txn, struct bytes given,
+                                       struct name_resolution *out);
 /* Visit all repositories that requests with this name may get: several if it is in a virtual
  * repository, and its owner is undecided. */
 typedef void (*name_visit)(void *data, struct bytes repository);
@@ -52,8 +52,7 @@ void name_resolve_each(struct catalog_txn *txn, struct bytes named, name_visit v
 
 /* Settings and rights apply to repositories, so a pattern that matches only other names for them
  * would do nothing. ERROR_INVALID for such a pattern, with what to write instead. */
-enum error name_pattern_check(struct catalog_txn *txn, struct bytes glob,
-                              struct reason *why) MUST_USE;
+enum error name_pattern_check(struct catalog_txn *txn, struct bytes glob, struct reason *why);
 /* Its error for a pattern below the virtual repository of this name. */
 enum error name_pattern_refuse_virtual(struct bytes glob, struct bytes name, struct reason *why);
 /* For a pattern that fails this check: does the other one reach repositories that it stands for? */
@@ -65,7 +64,6 @@ void name_resolution_pack(struct buffer *out, struct bytes used, bool is_write,
                           const struct name_resolution *resolution);
 /* Do all names of such a list still stand for their repositories? ERROR_UNAVAILABLE: no, so the
  * request must be sent again. ERROR_INVALID: the list does not decode. */
-enum error name_resolutions_check(struct catalog_txn *txn, struct bytes list,
-                                  struct reason *why) MUST_USE;
+enum error name_resolutions_check(struct catalog_txn *txn, struct bytes list, struct reason *why);
 
 #endif

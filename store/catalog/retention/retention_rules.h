@@ -48,7 +48,7 @@ struct retention_rule {
 
 /* ERROR_NOT_FOUND. All strings are borrowed from the transaction. */
 enum error catalog_retention_rule(struct catalog_txn *txn, struct bytes name,
-                                  struct retention_rule *out) MUST_USE;
+                                  struct retention_rule *out);
 /* By name. Borrowed from the transaction. */
 #define RETENTION_RULE_FOR_EACH(rule, txn)                                                         \
     RECORD_FOR_EACH (rule, table_cursor_under(txn, TABLE_RETENTION_RULES, BYTES_NONE),             \
@@ -80,7 +80,7 @@ const struct retention_rule *keep_scope_rule(const struct retention_scope *scope
 /* Would the command below take the rule? Its errors, or ERROR_UNSUPPORTED if the cluster's level is
  * too low for it. */
 enum error retention_rule_check(struct catalog_txn *txn, const struct retention_rule *rule,
-                                struct reason *why) MUST_USE;
+                                struct reason *why);
 /* ERROR_INVALID: the rule is invalid. ERROR_DENIED: there are RETENTION_RULES_MAX already. */
 void command_retention_rule_put(struct buffer *out, const struct command_id *id, struct bytes actor,
                                 const struct retention_rule *rule);

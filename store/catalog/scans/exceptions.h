@@ -32,7 +32,7 @@ struct exception_record {
 
 /* All strings are borrowed from the transaction. May return ERROR_NOT_FOUND. */
 enum error catalog_exception(struct catalog_txn *txn, struct bytes name,
-                             struct exception_record *out) MUST_USE;
+                             struct exception_record *out);
 /* All exceptions by name, including expired ones. Borrowed. */
 #define EXCEPTION_FOR_EACH(record, txn)                                                            \
     RECORD_FOR_EACH (record, table_cursor_under(txn, TABLE_EXCEPTIONS, BYTES_NONE), exception_next)

@@ -65,8 +65,7 @@ struct scanner_record {
 /* Cheap while there are none. */
 bool catalog_is_scanner(struct catalog_txn *txn, struct bytes account);
 /* ERROR_NOT_FOUND. All strings are borrowed from the transaction. */
-enum error catalog_scanner(struct catalog_txn *txn, struct bytes name,
-                           struct scanner_record *out) MUST_USE;
+enum error catalog_scanner(struct catalog_txn *txn, struct bytes name, struct scanner_record *out);
 /* All scanners, with or without a tool, by name. Borrowed from the transaction. */
 #define SCANNER_FOR_EACH(record, txn)                                                              \
     RECORD_FOR_EACH (record, table_cursor_under(txn, TABLE_SCANNERS, BYTES_NONE), scanner_next)
@@ -82,7 +81,7 @@ bool scanner_database(const struct scanner_record *scanner, struct bytes *reposi
 
 /* The rules of scanner.put, except that the key is only text here. ERROR_INVALID with a
  * sentence. */
-enum error scanner_check(const struct scanner_record *record, struct reason *why) MUST_USE;
+enum error scanner_check(const struct scanner_record *record, struct reason *why);
 
 /* Add or change a scanner. Its results stay, unless the tool changes. ERROR_INVALID with a
  * sentence. ERROR_DENIED: there are too many, or the tool changes with more than SCAN_ENDS_MAX

@@ -68,7 +68,7 @@ struct scan_record {
 /* ERROR_NOT_FOUND. All strings are borrowed from the transaction. A result that scan_is_lost() is
  * left out, so that the image is scanned again and gates wait for that. */
 enum error catalog_scan(struct catalog_txn *txn, const struct digest *digest, struct bytes scanner,
-                        struct scan_record *out) MUST_USE;
+                        struct scan_record *out);
 /* The rows of a digest, by scanner; digest NULL: all rows, by digest. Borrowed. */
 #define SCAN_FOR_EACH(record, txn, digest)                                                         \
     RECORD_FOR_EACH (record, scan_cursor(txn, digest), scan_next)
@@ -126,6 +126,6 @@ void scan_row_write(struct catalog_txn *txn, const struct scan_record *row);
  * there are no rows. */
 void scans_see_removals(struct catalog_txn *txn);
 /* End at most SCAN_ENDS_MAX of its rows. False: it has more. */
-bool scans_end_of_scanner(struct catalog_txn *txn, struct bytes scanner) MUST_USE;
+[[nodiscard]] bool scans_end_of_scanner(struct catalog_txn *txn, struct bytes scanner);
 
 #endif

@@ -54,8 +54,7 @@ void virtual_repository(struct catalog_txn *txn, const struct virtual_member *me
 
 /* May people push to the repository, if it is new? ERROR_NAME_TAKEN: it would take a name from its
  * owner. ERROR_DENIED: it is under a virtual's name. */
-enum error owners_admit(struct catalog_txn *txn, struct bytes repository,
-                        struct reason *why) MUST_USE;
+enum error owners_admit(struct catalog_txn *txn, struct bytes repository, struct reason *why);
 
 /* A name for which remotes must be asked before the first push to a repository. */
 struct owner_lookup {

@@ -39,8 +39,7 @@ struct virtual_record {
 };
 
 /* ERROR_NOT_FOUND. All strings are borrowed from the transaction. */
-enum error catalog_virtual(struct catalog_txn *txn, struct bytes name,
-                           struct virtual_record *out) MUST_USE;
+enum error catalog_virtual(struct catalog_txn *txn, struct bytes name, struct virtual_record *out);
 /* By name. Borrowed from the transaction. */
 #define VIRTUAL_FOR_EACH(record, txn)                                                              \
     RECORD_FOR_EACH (record, table_cursor_under(txn, TABLE_VIRTUALS, BYTES_NONE), virtual_next)

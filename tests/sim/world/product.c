@@ -116,7 +116,8 @@ static void die(void *data, uint64_t life)
     }
 }
 
-[[gnu::format(printf, 1, 2)]] [[noreturn]] void __wrap_fail_stop(const char *format, ...);
+[[noreturn, gnu::format(printf, 1, 2)]]
+void __wrap_fail_stop(const char *format, ...);
 [[noreturn]] void __wrap_fail_stop(const char *format, ...)
 {
     struct host *host = host_current();

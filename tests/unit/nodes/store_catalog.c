@@ -350,7 +350,7 @@ static int apply_in_child(struct catalog_fixture *fixture, struct buffer *comman
         int null = open("/dev/null", O_WRONLY);
 
         dup2(null, STDERR_FILENO);
-        fixture_apply(fixture, command);
+        (void)fixture_apply(fixture, command); /* The parent looks only at the exit code. */
         _exit(0);
     }
     assert_int_equal(waitpid(child, &status, 0), child);
