@@ -5,6 +5,7 @@
 #include "base/memory.h"
 
 #include <stdarg.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -77,8 +78,7 @@ enum error bytes_to_uint(struct bytes a, uint64_t *out)
         if (a.data[i] < '0' || a.data[i] > '9') {
             return ERROR_INVALID;
         }
-        if (__builtin_mul_overflow(value, (uint64_t)10, &value) ||
-            __builtin_add_overflow(value, (uint64_t)(a.data[i] - '0'), &value)) {
+        if (ckd_mul(&value, value, 10) || ckd_add(&value, value, a.data[i] - '0')) {
             return ERROR_RANGE;
         }
     }

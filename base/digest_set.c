@@ -34,7 +34,7 @@ static void grow(struct digest_set *set)
     if (set->capacity == 0) {
         random_bytes(&larger.seed, sizeof larger.seed);
     }
-    larger.slots = memory_zero(larger.capacity * SLOT_SIZE);
+    larger.slots = memory_zero_array(larger.capacity, SLOT_SIZE);
     for (size_t i = 0; i < set->capacity; i++) {
         if (memcmp(set->slots[i], empty, SLOT_SIZE) != 0) {
             memcpy(larger.slots[find(&larger, set->slots[i])], set->slots[i], SLOT_SIZE);

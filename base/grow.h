@@ -10,7 +10,7 @@ static inline void *array_grow(void *array, size_t n, size_t *capacity, size_t s
         return array;
     }
     *capacity = n * 2 + 16;
-    return memory_resize(array, *capacity * size);
+    return memory_resize_array(array, *capacity, size);
 }
 
 #endif

@@ -17,7 +17,7 @@ void map_init(struct map *map, size_t n_buckets)
 void map_init_with_seed(struct map *map, size_t n_buckets, uint64_t seed)
 {
     PRE(n_buckets > 0 && (n_buckets & (n_buckets - 1)) == 0);
-    *map = (struct map){memory_alloc(n_buckets * sizeof *map->buckets), n_buckets, seed};
+    *map = (struct map){memory_alloc_array(n_buckets, sizeof *map->buckets), n_buckets, seed};
     for (size_t i = 0; i < n_buckets; i++) {
         list_init(&map->buckets[i]);
     }

@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -26,6 +27,29 @@ void *memory_zero(size_t size)
 void *memory_resize(void *old, size_t size)
 {
     return checked(realloc(old, size > 0 ? size : 1), size);
+}
+
+static size_t array_size(size_t n, size_t size)
+{
+    size_t total;
+
+    CHECK(!ckd_mul(&total, n, size));
+    return total;
+}
+
+void *memory_alloc_array(size_t n, size_t size)
+{
+    return memory_alloc(array_size(n, size));
+}
+
+void *memory_zero_array(size_t n, size_t size)
+{
+    return memory_zero(array_size(n, size));
+}
+
+void *memory_resize_array(void *old, size_t n, size_t size)
+{
+    return memory_resize(old, array_size(n, size));
 }
 
 void *memory_copy(const void *data, size_t size)

@@ -351,7 +351,7 @@ static int compare_entries(const void *left, const void *right)
 void cli_sort(json_t *list, const char *key, enum cli_order order)
 {
     size_t n = json_array_size(list);
-    struct sort_entry *entries = memory_alloc((n + 1) * sizeof *entries);
+    struct sort_entry *entries = memory_alloc_array(n + 1, sizeof *entries);
 
     for (size_t i = 0; i < n; i++) {
         json_t *item = json_incref(json_array_get(list, i));

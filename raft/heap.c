@@ -21,10 +21,7 @@ static void heap_free(void *, void *memory)
 
 static void *heap_calloc(void *, size_t n, size_t size)
 {
-    size_t total;
-
-    CHECK(!__builtin_mul_overflow(n, size, &total));
-    return memory_zero(total);
+    return memory_zero_array(n, size);
 }
 
 static void *heap_realloc(void *, void *memory, size_t size)

@@ -66,7 +66,7 @@ static json_t *bindings_of(const json_t *row)
 {
     const json_t *grants = json_object_get(row, "grants");
     size_t n = json_array_size(grants);
-    const char **texts = memory_zero((n + 1) * sizeof *texts);
+    const char **texts = memory_zero_array(n + 1, sizeof *texts);
     json_t *bindings;
 
     for (size_t i = 0; i < n; i++) {

@@ -60,7 +60,7 @@ static struct owners owners_list(const struct restore_points *points)
         lineage_read(points->items[i].about, &found.lineage);
         if (known == NULL && found.lineage.cluster[0] != '\0') {
             memcpy(found.newest, points->items[i].name, sizeof found.newest);
-            owners.items = memory_resize(owners.items, (owners.n + 1) * sizeof *owners.items);
+            owners.items = memory_resize_array(owners.items, owners.n + 1, sizeof *owners.items);
             owners.items[owners.n++] = found;
         } else if (known != NULL && found.lineage.n_ancestors > known->lineage.n_ancestors) {
             /* The newer backup is from an earlier version, or from after the audit trail was

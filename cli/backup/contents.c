@@ -154,7 +154,7 @@ static void visit_file(void *data, const char *path, uint64_t size)
 enum error contents_lacking(const struct contents *contents, struct backup_store *store,
                             size_t *numbers, size_t *n, uint64_t *bytes, struct reason *why)
 {
-    struct search search = {contents, memory_zero((contents->n + 1) * sizeof(bool))};
+    struct search search = {contents, memory_zero_array(contents->n + 1, sizeof(bool))};
     enum error error =
         store != NULL ? backup_store_list_readable(store, "blobs", visit_file, &search, why) : OK;
 
@@ -233,7 +233,7 @@ static enum error read_one(struct reading *reading, const struct backup_store_ba
 /* Read some items in one batch. */
 static enum error read_batch(struct reading *reading, size_t from, size_t to, struct reason *why)
 {
-    char (*paths)[BACKUP_STORE_PATH_MAX] = memory_alloc((to - from) * sizeof *paths);
+    char (*paths)[BACKUP_STORE_PATH_MAX] = memory_alloc_array(to - from, sizeof *paths);
     struct backup_store_batch batch;
     enum error error;
 

@@ -182,7 +182,7 @@ static enum error find_needed(struct creation *creation, struct reason *why)
     const struct contents *contents = &creation->inventory.contents;
     enum error error;
 
-    creation->needed = memory_zero((contents->n + 1) * sizeof *creation->needed);
+    creation->needed = memory_zero_array(contents->n + 1, sizeof *creation->needed);
     error = contents_lacking(contents, creation->store, creation->needed, &creation->n_needed,
                              &creation->needed_bytes, why);
     if (error == OK && creation->n_needed > 0 && creation->earlier.n > 0) {
@@ -425,7 +425,7 @@ static enum error copy_all(struct creation *creation, struct reason *why)
     size_t n = creation->n_needed;
     enum error error = OK;
 
-    creation->late = memory_zero((n + 1) * sizeof *creation->late);
+    creation->late = memory_zero_array(n + 1, sizeof *creation->late);
     for (unsigned i = 0; i <= RETRIES && n > 0 && error == OK; i++) {
         size_t *done = creation->needed;
 
@@ -465,7 +465,7 @@ static enum error check_arrival(struct creation *creation, struct reason *why)
     struct digest_set missing = {};
     size_t n_lacking = 0, n_bad;
     uint64_t bytes;
-    size_t *lacking = memory_zero((contents->n + 1) * sizeof *lacking);
+    size_t *lacking = memory_zero_array(contents->n + 1, sizeof *lacking);
     enum error error =
         contents_lacking(contents, creation->store, lacking, &n_lacking, &bytes, why);
 

@@ -78,7 +78,7 @@ static enum error compare(struct preview *preview, const struct cli_client *clie
         error = choice_keep(store, &preview->points, &rule, &preview->n_staying, why);
     }
     if (error == OK) {
-        size_t *numbers = memory_alloc((preview->inventory.contents.n + 1) * sizeof *numbers);
+        size_t *numbers = memory_alloc_array(preview->inventory.contents.n + 1, sizeof *numbers);
 
         error = contents_lacking(&preview->inventory.contents, store, numbers, &preview->n_lacking,
                                  &preview->lacking_bytes, why);

@@ -101,7 +101,7 @@ static bool add_page(void *data, const json_t *page)
     struct contents *out = listing->out;
 
     out->items =
-        memory_resize(out->items, (out->n + json_array_size(blobs) + 1) * sizeof *out->items);
+        memory_resize_array(out->items, out->n + json_array_size(blobs) + 1, sizeof *out->items);
     for (size_t i = 0; i < json_array_size(blobs); i++) {
         const json_t *blob = json_array_get(blobs, i);
         int64_t size = json_member_int(blob, "size", -1);
@@ -318,7 +318,7 @@ static int repair_from(struct repair *repair, struct backup_store *store, struct
     if (code != CLI_OK) {
         return code;
     }
-    repair->states = memory_zero((repair->lost.n + 1) * sizeof *repair->states);
+    repair->states = memory_zero_array(repair->lost.n + 1, sizeof *repair->states);
     target_pretend(target, repair->args->is_dry_run);
     error = repair_send(&repair->lost, store, target, repair->states, &why);
     if (error != OK) {

@@ -58,7 +58,7 @@ static void list_visit(void *data, const char *path, uint64_t size)
         strcmp(name + length - ending, RESTORE_POINT_ABOUT) != 0) {
         return;
     }
-    points->items = memory_resize(points->items, (points->n + 1) * sizeof *points->items);
+    points->items = memory_resize_array(points->items, points->n + 1, sizeof *points->items);
     points->items[points->n] = (struct restore_point){.about = NULL};
     memcpy(points->items[points->n++].name, name, length - ending);
 }
@@ -213,7 +213,7 @@ enum error restore_points_read_begin(struct backup_store *store,
                                      const char *ending, struct backup_store_batch *out,
                                      struct reason *why)
 {
-    char (*paths)[BACKUP_STORE_PATH_MAX] = memory_alloc((to - from) * sizeof *paths);
+    char (*paths)[BACKUP_STORE_PATH_MAX] = memory_alloc_array(to - from, sizeof *paths);
     enum error error;
 
     for (size_t i = from; i < to; i++) {
@@ -358,7 +358,7 @@ enum error restore_point_state_open(int fd, struct restore_point_state *out, str
     size_t n_rows;
     enum error error = restore_point_index(fd, &index, why);
 
-    out->rows = memory_alloc(COMMAND_ROWS_MAX * sizeof *out->rows);
+    out->rows = memory_alloc_array(COMMAND_ROWS_MAX, sizeof *out->rows);
     n_rows = command_tables(out->rows, COMMAND_ROWS_MAX);
     if (error == OK) {
         error = scratch_make(out->directory, why);

@@ -66,7 +66,7 @@ static int test_nodes(const struct cli_client *client, json_t *settings, json_t 
         cli_fetch(client, &(struct cli_call){.method = "GET", .path = "/api/v1/cluster"}, &cluster);
     const json_t *members = json_object_get(cluster, "members");
     size_t n = json_array_size(members);
-    struct node_test *tests = memory_zero((n + 1) * sizeof *tests);
+    struct node_test *tests = memory_zero_array(n + 1, sizeof *tests);
     struct reason why;
 
     for (size_t i = 0; i < n; i++) {

@@ -205,8 +205,8 @@ static void check_key(const struct drill_history *history, unsigned key,
 
 void drill_check(struct drill_history *history, struct drill_check *out)
 {
-    struct drill_operation *memory = memory_alloc((history->n + 1) * sizeof *memory);
-    const struct drill_operation **pointers = memory_alloc((history->n + 1) * sizeof(void *));
+    struct drill_operation *memory = memory_alloc_array(history->n + 1, sizeof *memory);
+    const struct drill_operation **pointers = memory_alloc_array(history->n + 1, sizeof(void *));
 
     *out = (struct drill_check){.lost = 0};
     if (history->n > 0) {

@@ -235,7 +235,7 @@ struct drill_layers *drill_layers_start(const struct drill_setup *setup,
     layers->history = history;
     layers->capacity = drill_count_nodes(setup) *
                        (1 + DRILL_STEPS_MAX * (DRILL_LAYERS_PER_STEP + DRILL_LAYERS_PER_RUSH + 2));
-    layers->all = memory_zero(layers->capacity * sizeof *layers->all);
+    layers->all = memory_zero_array(layers->capacity, sizeof *layers->all);
     open_client(layers, DRILL_NODES_MAX, &layers->own);
     for (unsigned i = 0; i < setup->n_nodes; i++) {
         int rv;

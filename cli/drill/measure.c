@@ -28,7 +28,7 @@ static uint64_t *collect(const struct drill_history *history,
                          bool (*wanted)(const struct drill_operation *operation), bool is_length,
                          size_t *n)
 {
-    uint64_t *out = memory_alloc((history->n + 1) * sizeof *out);
+    uint64_t *out = memory_alloc_array(history->n + 1, sizeof *out);
 
     *n = 0;
     for (size_t i = 0; i < history->n; i++) {

@@ -41,7 +41,7 @@ static char **make_environment(const char *const *added)
     while (added != NULL && added[k] != NULL) {
         k++;
     }
-    out = memory_zero((n + k + 1) * sizeof(char *));
+    out = memory_zero_array(n + k + 1, sizeof(char *));
     memcpy(out, environ, n * sizeof(char *));
     for (size_t i = 0; i < k; i++) {
         out[n + i] = (char *)(uintptr_t)added[i];

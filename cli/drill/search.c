@@ -68,7 +68,7 @@ static void link_again(struct event *event)
 
 static void link_events(struct search *search, const struct drill_operation *operations, size_t n)
 {
-    struct event **calls = memory_zero((n + 1) * sizeof(struct event *));
+    struct event **calls = memory_zero_array(n + 1, sizeof(struct event *));
     struct event *last = &search->head;
     size_t n_events = 0;
 
@@ -135,7 +135,7 @@ static void seen_grow(struct search *search)
     size_t size = search->seen_size;
 
     search->seen_size = size == 0 ? 1024 : 2 * size;
-    search->seen = memory_zero(search->seen_size * sizeof *search->seen);
+    search->seen = memory_zero_array(search->seen_size, sizeof *search->seen);
     for (size_t i = 0; i < size; i++) {
         if (old[i] != 0) {
             seen_insert(search, old[i]);
@@ -252,9 +252,9 @@ enum drill_order drill_search(const struct drill_operation *operations, size_t n
     enum drill_order order;
 
     search.n_words = n / 64 + 1;
-    search.placed = memory_zero(search.n_words * sizeof *search.placed);
-    search.events = memory_zero((2 * n + 1) * sizeof *search.events);
-    search.steps = memory_zero((n + 1) * sizeof *search.steps);
+    search.placed = memory_zero_array(search.n_words, sizeof *search.placed);
+    search.events = memory_zero_array(2 * n + 1, sizeof *search.events);
+    search.steps = memory_zero_array(n + 1, sizeof *search.steps);
     link_events(&search, operations, n);
     order = run(&search);
     free(search.seen);

@@ -118,8 +118,8 @@ struct cli_command *cli_commands_join(const struct cli_command *const *tables)
             n++;
         }
     }
-    commands = memory_zero((n + 1) * sizeof *commands);
-    ranks = memory_zero((n + 1) * sizeof *ranks);
+    commands = memory_zero_array(n + 1, sizeof *commands);
+    ranks = memory_zero_array(n + 1, sizeof *ranks);
     n = 0;
     for (size_t i = 0; tables[i] != NULL; i++) {
         /* By insertion, so that rows of one rank keep their order. */

@@ -147,7 +147,7 @@ static int delete_tags(const struct cli_client *client, const struct cli_image *
 
 static int run_delete(const struct cli_args *args)
 {
-    struct cli_image *tags = memory_zero(args->n * sizeof *tags);
+    struct cli_image *tags = memory_zero_array(args->n, sizeof *tags);
     json_t *changes = json_array();
     int code = try_deletions(args, tags, changes);
     size_t n = json_array_size(changes);

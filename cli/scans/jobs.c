@@ -332,7 +332,7 @@ enum error jobs_run(struct job_runner *worker, const json_t *jobs, struct reason
 {
     size_t n = json_array_size(jobs) < SCAN_UNCHANGED_MAX ? json_array_size(jobs)
                                                           : SCAN_UNCHANGED_MAX;
-    struct scan_unchanged_list same = {.images = memory_zero((n + 1) * sizeof *same.images)};
+    struct scan_unchanged_list same = {.images = memory_zero_array(n + 1, sizeof *same.images)};
     uint64_t end_ms = clock_monotonic_ms() + ROUND_MS;
     enum error error = OK;
 

@@ -1,6 +1,7 @@
 /* `caisson image export`: images as a file, for air-gapped networks. */
 
 #include "base/bytes.h"
+#include "base/capped.h"
 #include "base/digest.h"
 #include "base/digest_set.h"
 #include "base/error.h"
@@ -235,7 +236,7 @@ static enum error check_room(struct export *export, struct reason *why)
         struct export_item *item = &export->plan.items[i];
 
         item->is_written = layout_writer_has(export->writer, &item->digest, item->size);
-        needed += item->is_written ? 0 : item->size;
+        needed = capped_add(needed, item->is_written ? 0 : item->size);
     }
     return needed <= room
                ? OK
@@ -459,7 +460,7 @@ static int spell_out(const struct cli_client *client, const char *text, char **o
 
 static int run_image_export(const struct cli_args *args)
 {
-    char **items = memory_zero(args->n * sizeof *items);
+    char **items = memory_zero_array(args->n, sizeof *items);
     struct cli_args whole = *args;
     int code = CLI_OK;
 

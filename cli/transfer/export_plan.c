@@ -1,6 +1,7 @@
 #include "cli/transfer/export_plan.h"
 
 #include "base/bytes.h"
+#include "base/capped.h"
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/grow.h"
@@ -256,7 +257,7 @@ static void add_item(struct export_plan *plan, struct export_item item)
     plan->items = array_grow(plan->items, plan->n, &plan->capacity, sizeof item);
     digest_set_add(&plan->wanted, &item.digest);
     plan->items[plan->n++] = item;
-    plan->bytes += item.size;
+    plan->bytes = capped_add(plan->bytes, item.size);
 }
 
 /* Add the image to index.json, and to the list for the cluster to sign. */
@@ -410,7 +411,7 @@ enum error export_plan_make(const struct export_request *request, struct export_
     struct planning planning = {.plan = out,
                                 .repository = "",
                                 .listed = json_object(),
-                                .has_chosen = memory_zero((request->n + 1) * sizeof(bool))};
+                                .has_chosen = memory_zero_array(request->n + 1, sizeof(bool))};
     enum error error;
 
     *out = (struct export_plan){.request = *request,

@@ -341,7 +341,8 @@ static bool add_digest(void *data, const char *text)
     struct digest digest;
 
     if (digest_parse(bytes_of_string(text), &digest) == OK) {
-        digests->items = memory_resize(digests->items, (digests->n + 1) * sizeof digests->items[0]);
+        digests->items =
+            memory_resize_array(digests->items, digests->n + 1, sizeof digests->items[0]);
         digests->items[digests->n++] = digest;
     }
     return digests->n <= DIGESTS_MAX;

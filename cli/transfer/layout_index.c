@@ -324,7 +324,7 @@ static enum error read_relations(struct layout *layout, struct reason *why)
             error = read_relation(layout, &layout->images[i], &parts, why);
         }
     }
-    layout->attached = memory_zero(layout->n * sizeof *layout->attached);
+    layout->attached = memory_zero_array(layout->n, sizeof *layout->attached);
     for (size_t i = 0; i < layout->n && error == OK; i++) {
         struct layout_image *image = &layout->images[i];
         const struct digest *subject = &image->subject;

@@ -25,7 +25,7 @@ void plan_remark(struct plan *plan, const char *repository, const char *why, boo
 {
     if ((plan->n_remarks & (plan->n_remarks + 1)) == 0) { /* Room for 1, 3, 7, ... */
         plan->remarks =
-            memory_resize(plan->remarks, (2 * plan->n_remarks + 1) * sizeof plan->remarks[0]);
+            memory_resize_array(plan->remarks, 2 * plan->n_remarks + 1, sizeof plan->remarks[0]);
     }
     plan->remarks[plan->n_remarks++] = (struct plan_remark){
         repository != NULL ? memory_string(repository) : NULL, memory_string(why), is_failure};
@@ -321,7 +321,7 @@ struct plan_tag *plan_add_tag(struct plan_repository *repository, const char *na
     if (tag != NULL) {
         return tag;
     }
-    repository->tags = memory_resize(repository->tags, (repository->n_tags + 1) * sizeof *tag);
+    repository->tags = memory_resize_array(repository->tags, repository->n_tags + 1, sizeof *tag);
     repository->tags[repository->n_tags++] = (struct plan_tag){.name = memory_string(name)};
     qsort(repository->tags, repository->n_tags, sizeof *tag, by_name);
     return plan_find_tag(repository, name);

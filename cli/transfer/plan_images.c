@@ -251,7 +251,7 @@ void plan_images_settle(struct plan_repository *repository, struct digest_set *p
 /* A copy: shrinking in place would leave a hole that is just too small for the next list. */
 static struct plan_tag *shrink(struct plan_tag *tags, size_t n)
 {
-    struct plan_tag *copy = n > 0 ? memory_alloc(n * sizeof tags[0]) : NULL;
+    struct plan_tag *copy = n > 0 ? memory_alloc_array(n, sizeof tags[0]) : NULL;
 
     if (n > 0) {
         memcpy(copy, tags, n * sizeof tags[0]);

@@ -171,7 +171,7 @@ static void sample_take(struct cache_evictor *evictor)
     catalog_read(evictor->home->catalog, &txn);
     cached = catalog_count_cache(&txn, evictor->home->self->id).blobs;
     wanted = cached < SAMPLE_MAX ? (size_t)cached : SAMPLE_MAX;
-    evictor->sample = memory_alloc(SAMPLE_MAX * sizeof *evictor->sample);
+    evictor->sample = memory_alloc_array(SAMPLE_MAX, sizeof *evictor->sample);
     evictor->n = 0;
     for (unsigned i = 0; i < 2 && wanted > 0; i++) { /* To the end, then from the start. */
         wanted -= sample_fill(evictor, &txn, wanted);

@@ -344,7 +344,7 @@ struct put *put_start(const struct put_options *options)
     /* Equal parts: some services take no others. */
     put->part_size = PUT_PART_SIZE * ((options->size - 1) / (PUT_PART_SIZE * S3_PARTS_MAX) + 1);
     put->n_parts = (unsigned)((options->size - 1) / put->part_size + 1);
-    put->etags = memory_zero(put->n_parts * sizeof *put->etags);
+    put->etags = memory_zero_array(put->n_parts, sizeof *put->etags);
     put->step = put->n_parts > 1 ? PUT_BEGIN : PUT_PARTS;
     put->fd = -1;
     hasher_init(&put->hasher, put->digest.algorithm);

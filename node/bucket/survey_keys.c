@@ -181,8 +181,8 @@ static void sort_page(struct survey *survey)
     size_t n = request->n_entries + 1;
     struct catalog_txn txn;
 
-    survey->marks = memory_resize(survey->marks, (survey->n_marks + n) * sizeof *survey->marks);
-    survey->strays = memory_resize(survey->strays, n * sizeof *survey->strays);
+    survey->marks = memory_resize_array(survey->marks, survey->n_marks + n, sizeof *survey->marks);
+    survey->strays = memory_resize_array(survey->strays, n, sizeof *survey->strays);
     catalog_read(survey->home->catalog, &txn);
     for (size_t i = 0; i < request->n_entries; i++) {
         sort_entry(survey, &txn, &request->entries[i]);

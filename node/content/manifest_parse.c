@@ -275,7 +275,7 @@ static enum error read_list(struct manifest *out, const json_t *list, const char
                     REFERENCES_MAX - 1);
     }
     out->references =
-        memory_resize(out->references, (out->n_references + n + 1) * sizeof *out->references);
+        memory_resize_array(out->references, out->n_references + n + 1, sizeof *out->references);
     for (i = 0; i < n; i++) {
         struct reference *reference = &out->references[out->n_references];
 

@@ -64,7 +64,7 @@ static bool is_still_held(const struct missing_files *search, const struct diges
 
 void missing_files_find(struct missing_files *search)
 {
-    uint64_t *sizes = memory_alloc(MISSING_FILES_PAGE * sizeof *sizes);
+    uint64_t *sizes = memory_alloc_array(MISSING_FILES_PAGE, sizeof *sizes);
     size_t n = 0;
 
     /* No transaction is open while the disk works, because a hung disk would keep it open. */

@@ -186,7 +186,7 @@ static void add_files(struct pull_check *check, struct catalog_txn *txn,
     uint64_t self = peers_self(check->worker->peers);
 
     check->files =
-        memory_resize(check->files, (check->n + item->closure.n + 1) * sizeof(struct file));
+        memory_resize_array(check->files, check->n + item->closure.n + 1, sizeof(struct file));
     for (size_t i = 0; i < item->closure.n; i++) {
         const struct digest *digest = &item->closure.entries[i].digest;
         uint64_t live[HOLDERS_MAX];
@@ -216,8 +216,8 @@ static void add_findings(struct pull_check *check, struct catalog_txn *txn,
     uint64_t self = peers_self(check->worker->peers);
     const char *text;
 
-    check->files =
-        memory_resize(check->files, (check->n + json_object_size(found) + 1) * sizeof(struct file));
+    check->files = memory_resize_array(check->files, check->n + json_object_size(found) + 1,
+                                       sizeof(struct file));
     json_object_foreach(found, text, unused)
     {
         struct file file = {.is_findings = true};

@@ -375,7 +375,8 @@ static bool read_path(struct http_message *message, struct bytes raw)
 /* Split "a=b&c" into parameters; decoded bytes are written to *out, which advances. */
 static enum error read_query(struct http_message *message, struct bytes query, uint8_t *out)
 {
-    message->parameters = memory_alloc(HTTP_QUERY_PARAMETERS_MAX * sizeof *message->parameters);
+    message->parameters =
+        memory_alloc_array(HTTP_QUERY_PARAMETERS_MAX, sizeof *message->parameters);
     while (query.size > 0) {
         ptrdiff_t end = bytes_find(query, '&');
         struct bytes pair = bytes_slice(query, 0, end < 0 ? query.size : (size_t)end);

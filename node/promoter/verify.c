@@ -492,7 +492,7 @@ static bool find_blobs(struct verify *verify)
     bool is_there;
 
     PRE(verify->blobs == NULL);
-    verify->blobs = memory_zero((FIXED_BLOBS + LAYERS_MAX) * sizeof *verify->blobs);
+    verify->blobs = memory_zero_array(FIXED_BLOBS + LAYERS_MAX, sizeof *verify->blobs);
     verify->blobs[0].digest = task->evidence;
     verify->blobs[SUBJECT_BLOB].digest = task->subject;
     verify->n_blobs = FIXED_BLOBS;

@@ -296,7 +296,7 @@ static void cached_referrers_list(struct exchange *exchange, const json_t *descr
     if (!list_open(exchange, &list)) {
         return;
     }
-    sorted = memory_alloc((json_array_size(descriptors) + 1) * sizeof *sorted);
+    sorted = memory_alloc_array(json_array_size(descriptors) + 1, sizeof *sorted);
     json_array_foreach(descriptors, i, one)
     {
         if (digest_parse(json_member_bytes(one, "digest"), &sorted[n].digest) == OK) {

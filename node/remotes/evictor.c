@@ -295,7 +295,7 @@ struct evictor *evictor_open(struct remotes *remotes, uint64_t interval_ms)
     evictor->remotes = remotes;
     evictor->interval_ms = interval_ms > 0 ? interval_ms : LOOK_MS;
     evictor->next_ms = clock_monotonic_ms() + evictor->interval_ms;
-    evictor->images = memory_zero(EVICT_IMAGES_MAX * sizeof *evictor->images);
+    evictor->images = memory_zero_array(EVICT_IMAGES_MAX, sizeof *evictor->images);
     return evictor;
 }
 

@@ -347,7 +347,7 @@ static void blobs_propose(struct records *records)
 {
     struct remotes *remotes = records->remotes;
     struct blob_note *first = container_of(records->blobs.next, struct blob_note, link);
-    struct cached_blob *blobs = memory_zero(REMOTE_BLOBS_MAX * sizeof *blobs);
+    struct cached_blob *blobs = memory_zero_array(REMOTE_BLOBS_MAX, sizeof *blobs);
     struct cached_image image = {.repository = bytes_of_string(first->repository), .blobs = blobs};
     struct blobs_job *job = memory_zero(sizeof *job);
     uint64_t self = peers_self(remotes->home->peers);

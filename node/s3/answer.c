@@ -153,7 +153,7 @@ static bool add_entry(struct reading *reading)
         return false;
     }
     if (answer->entries == NULL) {
-        answer->entries = memory_alloc(S3_PAGE_MAX * sizeof *answer->entries);
+        answer->entries = memory_alloc_array(S3_PAGE_MAX, sizeof *answer->entries);
     }
     answer->entries[answer->n_entries++] =
         (struct s3_entry){reading->key, reading->upload, reading->size,

@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/base64.h"
+#include "base/capped.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/memory.h"
@@ -522,8 +523,7 @@ void s3_send(struct s3 *s3, struct s3_request *request, const struct s3_ask *ask
     call->end = UINT64_MAX;
     if (ask->operation == S3_GET) {
         call->position = ask->offset;
-        call->end = ask->size > 0 && ask->size < UINT64_MAX - ask->offset ? ask->offset + ask->size
-                                                                          : UINT64_MAX;
+        call->end = ask->size > 0 ? capped_add(ask->offset, ask->size) : UINT64_MAX;
     }
     buffer_init(&call->text, XML_SIZE_MAX);
     buffer_init(&call->query, SIGN_TEXT_MAX);

@@ -107,7 +107,7 @@ static void set_term(struct scan_queue *queue, uint64_t term)
         scan_scheduler_close(scheduler_of(item));
     }
     free(queue->changed);
-    queue->changed = term != 0 ? memory_alloc(CHANGED_MAX * sizeof *queue->changed) : NULL;
+    queue->changed = term != 0 ? memory_alloc_array(CHANGED_MAX, sizeof *queue->changed) : NULL;
     queue->n_changed = 0;
     queue->wishes = (struct scan_wishes){};
     queue->cursor = 0;

@@ -15,14 +15,6 @@
  * 16 MiB of a password's hash, and then keep about 250 MiB after a dozen logins. */
 #define MAPPED_MIN (8 << 20)
 
-static void *zeroed(size_t n, size_t size)
-{
-    size_t total;
-
-    CHECK(!__builtin_mul_overflow(n, size, &total));
-    return memory_zero(total);
-}
-
 void allocators_install(void)
 {
     (void)mallopt(M_MMAP_THRESHOLD, MAPPED_MIN);
@@ -31,9 +23,9 @@ void allocators_install(void)
      * allocates both kinds, so they only cost time. */
     (void)mallopt(M_MXFAST, 0);
     json_set_alloc_funcs(memory_alloc, free);
-    CHECK(uv_replace_allocator(memory_alloc, memory_resize, zeroed, free) == 0);
+    CHECK(uv_replace_allocator(memory_alloc, memory_resize, memory_zero_array, free) == 0);
     heap_install();
     openssl_memory_install(); /* Before libcurl, which starts OpenSSL. */
     CHECK(curl_global_init_mem(CURL_GLOBAL_DEFAULT, memory_alloc, free, memory_resize,
-                               memory_string, zeroed) == CURLE_OK);
+                               memory_string, memory_zero_array) == CURLE_OK);
 }

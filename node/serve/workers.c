@@ -280,8 +280,8 @@ enum error node_workers_open(struct node *node, struct reason *why)
     CHECK(node->config->workers >= 1 && node->config->workers <= NODE_WORKERS_MAX);
     descriptors_raise();
     node->n_workers = node->config->workers;
-    node->workers = memory_zero(node->n_workers * sizeof *node->workers);
-    node->contents = memory_zero(node->n_workers * sizeof *node->contents);
+    node->workers = memory_zero_array(node->n_workers, sizeof *node->workers);
+    node->contents = memory_zero_array(node->n_workers, sizeof *node->contents);
     for (i = 0; i < node->n_workers; i++) {
         worker_init(&node->workers[i], i);
     }

@@ -492,13 +492,13 @@ static void take_change(struct taking *taking, struct outcome *outcome)
     set_mark(txn, taking->pipeline_name, taking->stage_name, taking->time_ms);
     taking->request = (struct promotion_request){
         .pipeline = taking->pipeline_name, .to = taking->stage_name, .kind = KIND_AUTOMATIC};
-    taking->request.items = memory_zero(PROMOTION_ITEMS_MAX * sizeof *taking->request.items);
+    taking->request.items = memory_zero_array(PROMOTION_ITEMS_MAX, sizeof *taking->request.items);
     taking->n_tags = count_tags(taking);
     take_triggers(taking, true, take_tag);
     take_triggers(taking, true, take_later_tag);
     if (taking->stage->is_forward_only && taking->request.n_items > 0) {
-        taking->channels =
-            memory_alloc(taking->request.n_items * PROMOTION_TAGS_MAX * sizeof *taking->channels);
+        taking->channels = memory_alloc_array(taking->request.n_items * PROMOTION_TAGS_MAX,
+                                              sizeof *taking->channels);
         take_triggers(taking, true, take_unmoved_channels);
     }
     if (taking->request.n_items == 0) {
@@ -529,7 +529,7 @@ void apply_promotion_automatic(const struct command_context *context, struct unp
     taking.time_ms = unpack_uint(body);
     n = unpack_array(body);
     taking.n_triggers = n > AUTOMATIC_TRIGGERS_MAX ? 0 : n; /* Too many: the end check fails. */
-    taking.triggers = memory_zero((taking.n_triggers + 1) * sizeof *taking.triggers);
+    taking.triggers = memory_zero_array(taking.n_triggers + 1, sizeof *taking.triggers);
     for (i = 0; i < taking.n_triggers; i++) {
         unpack_array_of(body, 3);
         taking.triggers[i].repository = unpack_string(body, NAME_MAX_SIZE);

@@ -225,7 +225,7 @@ static void add_stages(struct automatic_watch *watch, const struct policy_record
         /* Images from a remote arrive in parts: node/promoter/remote_watch.h. */
         if (pipeline->stages[i].is_automatic && !pipeline->stages[i].from->is_remote) {
             watch->stages =
-                memory_resize(watch->stages, (watch->n_stages + 1) * sizeof *watch->stages);
+                memory_resize_array(watch->stages, watch->n_stages + 1, sizeof *watch->stages);
             watch->stages[watch->n_stages++] =
                 (struct automatic_stage){.pipeline = pipeline, .stage = &pipeline->stages[i]};
         }
@@ -512,7 +512,7 @@ static void begin_repositories(struct automatic_watch *watch)
 {
     watch->state = SEARCH_REPOSITORIES;
     watch->last[0] = '\0';
-    watch->scopes = memory_alloc((watch->n_stages + 1) * sizeof *watch->scopes);
+    watch->scopes = memory_alloc_array(watch->n_stages + 1, sizeof *watch->scopes);
 }
 
 static void begin_search(struct automatic_watch *watch, struct catalog_txn *txn)

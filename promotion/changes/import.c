@@ -140,7 +140,7 @@ static enum error find_tags(struct import *import, struct reason *why)
         }
         if (import->n_tags % 64 == 0) {
             import->tags =
-                memory_resize(import->tags, (import->n_tags + 64) * sizeof import->tags[0]);
+                memory_resize_array(import->tags, import->n_tags + 64, sizeof import->tags[0]);
         }
         tag = &import->tags[import->n_tags++];
         snprintf(tag->name, sizeof tag->name, "%.*s", BYTES_ARG(name));
@@ -206,7 +206,7 @@ static enum error add_items(struct import *import, struct reason *why)
     size_t edges = 0;
 
     promotion_init(record, 0);
-    record->items = memory_resize(record->items, import->n_tags * sizeof record->items[0]);
+    record->items = memory_resize_array(record->items, import->n_tags, sizeof record->items[0]);
     record->id = import->id;
     record->kind = bytes_of_string(promotion_kind_name(KIND_IMPORT));
     record->pipeline = bytes_of_string(import->pipeline->name);
@@ -249,7 +249,7 @@ static void add_approvals(struct import *import)
     const struct policy_change *change = &import->vote.change;
     struct promotion *record = &import->record;
 
-    record->approvals = memory_zero(CHANGE_PEOPLE_MAX * sizeof record->approvals[0]);
+    record->approvals = memory_zero_array(CHANGE_PEOPLE_MAX, sizeof record->approvals[0]);
     for (size_t i = 0; i < change->n_people && rule->min > 0; i++) {
         if (approvers_include(import->context->txn, rule, change->people[i])) {
             record->approvals[record->n_approvals++] =

@@ -211,7 +211,7 @@ static size_t load_rivals(const struct order *order, const struct promotion *pro
             continue;
         }
         if (is_rival(order, &other, promotion) && goes_before(order, &other, promotion)) {
-            *out = memory_resize(*out, (n + 1) * sizeof **out);
+            *out = memory_resize_array(*out, n + 1, sizeof **out);
             (*out)[n++] = other;
         } else {
             promotion_destroy(&other);

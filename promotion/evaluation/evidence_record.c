@@ -61,7 +61,7 @@ static struct evidence_facts select_facts(const struct evidence_facts *found,
                                           bool (*is_wanted)(const struct evidence_fact *fact))
 {
     size_t n = found != NULL ? found->n_facts : 0;
-    struct evidence_facts out = {.facts = memory_zero((n + 1) * sizeof *out.facts)};
+    struct evidence_facts out = {.facts = memory_zero_array(n + 1, sizeof *out.facts)};
 
     for (size_t i = 0; i < n; i++) {
         if (is_wanted == NULL || is_wanted(&found->facts[i])) {
@@ -103,7 +103,7 @@ static void pack_facts(struct buffer *out, struct evidence_facts *found, unsigne
 {
     size_t max = level >= EVIDENCE_PACKAGES_LEVEL ? EVIDENCE_PACKAGES_MAX : EVIDENCE_DETAILS_MAX;
     size_t first = found->n_facts, i;
-    struct buffer *texts = memory_zero((found->n_facts + 1) * sizeof *texts);
+    struct buffer *texts = memory_zero_array(found->n_facts + 1, sizeof *texts);
 
     shorten_facts(found, *room, texts);
     while (first > 0 && found->facts[first - 1].details.size <= *room) {

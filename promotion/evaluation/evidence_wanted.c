@@ -121,7 +121,7 @@ static void add_question(void *data, const struct scan_record *row, json_t *ques
         return;
     }
     if (out->tasks == NULL) {
-        out->tasks = memory_zero(EVIDENCE_TASKS_MAX * sizeof *out->tasks);
+        out->tasks = memory_zero_array(EVIDENCE_TASKS_MAX, sizeof *out->tasks);
     }
     task = &out->tasks[out->n++];
     task->subject = row->digest;
@@ -176,7 +176,7 @@ static void find(struct catalog_txn *txn, const struct promotion *promotion,
         policy_load(txn, promotion->pipeline, &out->pipeline, NULL) != OK) {
         return;
     }
-    out->tasks = memory_zero(EVIDENCE_TASKS_MAX * sizeof *out->tasks);
+    out->tasks = memory_zero_array(EVIDENCE_TASKS_MAX, sizeof *out->tasks);
     for (i = 0; i < promotion->n_items; i++) {
         struct search search = {.txn = txn,
                                 .repository = promotion->items[i].source,

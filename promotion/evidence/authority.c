@@ -112,7 +112,7 @@ struct authority *authority_append(const char *id, struct authority **list, size
 {
     struct authority *out;
 
-    *list = memory_resize(*list, (*n + 1) * sizeof **list);
+    *list = memory_resize_array(*list, *n + 1, sizeof **list);
     out = &(*list)[(*n)++];
     *out = (struct authority){.id = id,
                               .anchors = sk_X509_new_null(),

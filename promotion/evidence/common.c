@@ -83,8 +83,8 @@ static void add_fact(const struct evidence_layer *layer, enum evidence_format fo
     fact.details = buffer_view(&text);
     evidence_fact_pack(&packed, &fact);
     CHECK(buffer_status(&packed) == OK);
-    out->packed = memory_resize(out->packed, (n + 1) * sizeof *out->packed);
-    out->facts = memory_resize(out->facts, (n + 1) * sizeof *out->facts);
+    out->packed = memory_resize_array(out->packed, n + 1, sizeof *out->packed);
+    out->facts = memory_resize_array(out->facts, n + 1, sizeof *out->facts);
     out->packed[n] = buffer_take(&packed, &size);
     unpack_start(&in, bytes_of(out->packed[n], size));
     evidence_fact_unpack(&in, &out->facts[n]);

@@ -218,7 +218,7 @@ enum error evidence_dsse(const struct evidence_layer *layer, json_t *envelope,
     if (error != OK) {
         goto done;
     }
-    signers = memory_zero(json_array_size(signatures) * sizeof *signers);
+    signers = memory_zero_array(json_array_size(signatures), sizeof *signers);
     inner.logged = payload;
     payload_set_claim(payload_predicate_type(payload), &layer->out->claim);
     error = verify_all(&inner, signatures, buffer_view(&message), signers, &n, refusal);

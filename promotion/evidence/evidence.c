@@ -47,7 +47,7 @@ static void add_refusal(struct evidence_facts *out, const struct digest *evidenc
     if (out->n_refused >= EVIDENCE_SIGNATURES_MAX) {
         return;
     }
-    out->refused = memory_resize(out->refused, (out->n_refused + 1) * sizeof *out->refused);
+    out->refused = memory_resize_array(out->refused, out->n_refused + 1, sizeof *out->refused);
     out->refused[out->n_refused].evidence = *evidence;
     out->refused[out->n_refused].claim = out->claim;
     out->refused[out->n_refused++].refusal = *refusal;

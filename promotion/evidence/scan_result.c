@@ -189,7 +189,7 @@ static void hash_value(const char *name, const json_t *value, uint8_t out[HASH_S
 {
     size_t n = 0, i;
     uint8_t *parts =
-        memory_alloc((json_array_size(value) + json_object_size(value) + 1) * HASH_SIZE);
+        memory_alloc_array(json_array_size(value) + json_object_size(value) + 1, HASH_SIZE);
     char head[48];
     struct hasher hasher;
     struct digest digest;
@@ -439,7 +439,7 @@ enum error scan_same_read(const json_t *statement, struct scan_unchanged_list *o
                      out->tool_version, &out->database_ms, why) != OK) {
         return ERROR_INVALID;
     }
-    out->images = memory_zero(n * sizeof *out->images);
+    out->images = memory_zero_array(n, sizeof *out->images);
     for (size_t i = 0; i < n; i++) {
         if (!read_unchanged(json_array_get(subjects, i), &out->images[i])) {
             free(out->images);

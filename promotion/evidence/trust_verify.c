@@ -125,7 +125,7 @@ static enum error open_keys(const struct trust *trust, const char *member, struc
     enum error error = OK;
     const char *id;
 
-    *out = memory_zero((json_object_size(keys) + 1) * sizeof **out);
+    *out = memory_zero_array(json_object_size(keys) + 1, sizeof **out);
     json_object_foreach(keys, id, entry)
     {
         if (json_object_get(entry, "scanner") != NULL) {
@@ -257,7 +257,7 @@ static enum error append_log(const char *id, const json_t *entry, struct trust_k
     struct buffer der;
     enum error error;
 
-    *list = memory_resize(*list, (*n + 1) * sizeof **list);
+    *list = memory_resize_array(*list, *n + 1, sizeof **list);
     log = &(*list)[(*n)++];
     *log = (struct trust_key){.id = id, .entry = entry};
     buffer_init(&der, MATERIAL_SIZE_MAX);

@@ -47,7 +47,7 @@ static enum error parse(const struct gate_document *document, struct gate *gate,
         return fail(why, ERROR_INVALID, "%s: gates must be a list of 2 to %d gates",
                     document->place, GATE_PARTS_MAX);
     }
-    gate->parts = memory_zero(GATE_PARTS_MAX * sizeof *gate->parts);
+    gate->parts = memory_zero_array(GATE_PARTS_MAX, sizeof *gate->parts);
     while (gate->n_parts < json_array_size(list) && error == OK) {
         struct gate *part = &gate->parts[gate->n_parts];
 

@@ -404,7 +404,7 @@ static bool is_outdone(const struct dated *a, const struct dated *b)
 static struct dated *date(const struct evidence_case *one, evidence_source_of source_of,
                           const struct evidence_fact *facts, size_t n)
 {
-    struct dated *dated = memory_zero((n + 1) * sizeof *dated);
+    struct dated *dated = memory_zero_array(n + 1, sizeof *dated);
     size_t i;
 
     for (i = 0; i < n; i++) {
@@ -495,8 +495,8 @@ static bool append_withdrawn(struct findings *findings, const struct evidence_fa
         findings->is_too_much = true;
         return false;
     }
-    findings->withdrawn = memory_resize(findings->withdrawn,
-                                        (findings->n_withdrawn + 1) * sizeof *findings->withdrawn);
+    findings->withdrawn = memory_resize_array(findings->withdrawn, findings->n_withdrawn + 1,
+                                              sizeof *findings->withdrawn);
     findings->withdrawn[findings->n_withdrawn++] = *fact;
     return true;
 }

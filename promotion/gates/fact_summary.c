@@ -33,7 +33,7 @@ static json_t *parse(struct parsed_facts *parsed, const struct evidence_fact *fa
     }
     if (json_parse(fact->details, EVIDENCE_PACKAGES_MAX, &details, NULL) == OK &&
         parsed->size + fact->details.size <= PARSED_MAX) {
-        parsed->list = memory_resize(parsed->list, (parsed->n + 1) * sizeof *parsed->list);
+        parsed->list = memory_resize_array(parsed->list, parsed->n + 1, sizeof *parsed->list);
         parsed->list[parsed->n++] = (struct parsed_fact){fact->details.data, json_incref(details)};
         parsed->size += fact->details.size;
     }

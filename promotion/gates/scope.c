@@ -145,7 +145,7 @@ void scope_narrow(struct catalog_txn *txn, const struct gate *gate,
                   const struct promotion *promotion, struct promotion *out)
 {
     *out = *promotion;
-    out->items = memory_zero((promotion->n_items + 1) * sizeof *out->items);
+    out->items = memory_zero_array(promotion->n_items + 1, sizeof *out->items);
     out->n_items = out->n_leaving = 0;
     for (size_t i = 0; i < promotion->n_items; i++) {
         if (scope_has_item(txn, gate, &promotion->items[i])) {

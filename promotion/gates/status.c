@@ -337,7 +337,7 @@ static void keep_item(struct keeping *keeping, const struct status_settings *set
                       const struct digest *digest)
 {
     if (keeping->checks == NULL) {
-        keeping->checks = memory_alloc(KEPT_CHECKS_MAX * sizeof *keeping->checks);
+        keeping->checks = memory_alloc_array(KEPT_CHECKS_MAX, sizeof *keeping->checks);
     }
     for (size_t i = 0; i < settings->n && !keeping->is_cut; i++) {
         struct report report = find_report(&keeping->input, digest, &settings->contexts[i]);

@@ -316,7 +316,7 @@ static bool put_override(struct catalog_txn *txn, struct promotion *promotion,
     if (i == OVERRIDES_MAX) {
         return false;
     }
-    promotion->overrides = memory_resize(promotion->overrides, (i + 1) * sizeof *override);
+    promotion->overrides = memory_resize_array(promotion->overrides, i + 1, sizeof *override);
     promotion->overrides[promotion->n_overrides++] = *override;
     return true;
 }

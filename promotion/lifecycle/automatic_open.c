@@ -186,7 +186,7 @@ static void sift_request(const struct arrival *arrival, struct promotion_request
                      catalog_level(arrival->context->txn) >= LEVEL_11;
 
     *out = *request;
-    out->items = memory_alloc(request->n_items * sizeof *out->items);
+    out->items = memory_alloc_array(request->n_items, sizeof *out->items);
     out->n_items = 0;
     for (size_t i = 0; i < request->n_items; i++) {
         out->items[out->n_items] = request->items[i];
@@ -364,7 +364,7 @@ static enum error open_with_versions(const struct arrival *arrival, struct reaso
     struct promotion_request request = *arrival->request;
     enum error error;
 
-    request.items = memory_alloc(request.n_items * sizeof *request.items);
+    request.items = memory_alloc_array(request.n_items, sizeof *request.items);
     for (size_t i = 0; i < request.n_items; i++) {
         struct promotion_request_item *item = &request.items[i];
         struct wanted *wanted = &arrival->wanted[i];
@@ -407,7 +407,7 @@ enum error automatic_open(const struct command_context *context, const struct pi
                               .stage = pipeline_stage(pipeline, request->to),
                               .request = request,
                               .opening = opening,
-                              .wanted = memory_zero(request->n_items * sizeof(struct wanted))};
+                              .wanted = memory_zero_array(request->n_items, sizeof(struct wanted))};
     struct promotion_request rest;
     enum error error;
 

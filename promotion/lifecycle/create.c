@@ -186,13 +186,13 @@ static void read_request(struct unpacker *in, struct promotion_request *out)
     out->answers = unpack_string(in, ANSWERS_MAX);
     n = unpack_array(in);
     out->n_items = n > PROMOTION_ITEMS_MAX ? 0 : n;
-    out->items = memory_zero((out->n_items + 1) * sizeof *out->items);
+    out->items = memory_zero_array(out->n_items + 1, sizeof *out->items);
     for (i = 0; i < out->n_items; i++) {
         read_item(in, &out->items[i]);
     }
     n = unpack_array(in);
     out->n_expects = n > EXPECTS_MAX ? 0 : n;
-    out->expects = memory_zero((out->n_expects + 1) * sizeof *out->expects);
+    out->expects = memory_zero_array(out->n_expects + 1, sizeof *out->expects);
     for (i = 0; i < out->n_expects; i++) {
         unpack_array_of(in, 3);
         out->expects[i].target = unpack_string(in, NAME_MAX_SIZE);
@@ -209,7 +209,7 @@ static void read_rollback(struct unpacker *in, struct promotion_request *out)
     n = unpack_array(in);
     out->n_leaving = n > PROMOTION_ITEMS_MAX ? 0 : n;
     out->items =
-        memory_resize(out->items, (out->n_items + out->n_leaving + 1) * sizeof *out->items);
+        memory_resize_array(out->items, out->n_items + out->n_leaving + 1, sizeof *out->items);
     for (size_t i = out->n_items; i < out->n_items + out->n_leaving; i++) {
         out->items[i] = (struct promotion_request_item){.n_tags = 0};
         unpack_array_of(in, 2);

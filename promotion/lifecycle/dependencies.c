@@ -92,7 +92,7 @@ void dependencies_find(const struct promotion *promotion, const struct evaluatio
     for (i = 0; i < promotion_size(promotion); i++) {
         most += 4 + promotion->items[i].closure.n;
     }
-    topics = memory_resize(out->topics, most * sizeof *topics);
+    topics = memory_resize_array(out->topics, most, sizeof *topics);
     for (i = 0; i < promotion_size(promotion); i++) {
         const struct promotion_item *item = &promotion->items[i];
 
@@ -175,7 +175,7 @@ static void visit_change(void *data, const struct change *change)
 void change_set_read(struct change_set *set, struct catalog *catalog, uint64_t *cursor)
 {
     if (set->slots == NULL) {
-        set->slots = memory_zero(SLOTS_N * sizeof *set->slots);
+        set->slots = memory_zero_array(SLOTS_N, sizeof *set->slots);
     } else if (set->has_topics) {
         memset(set->slots, 0, SLOTS_N * sizeof *set->slots);
     }

@@ -140,7 +140,7 @@ static void add_displaced(struct catalog_txn *txn, const struct stage *stage,
         promotion_destroy(waiting);
         return;
     }
-    out->list = memory_resize(out->list, (out->n + 1) * sizeof *out->list);
+    out->list = memory_resize_array(out->list, out->n + 1, sizeof *out->list);
     out->list[out->n++] = displaced;
 }
 
@@ -280,7 +280,7 @@ static void keep_rest(const struct command_context *context, const struct pipeli
 {
     const struct stage *stage = pipeline_stage(pipeline, commit->to);
     struct promotion *waiting = &displaced->promotion;
-    char (*versions)[TAG_MAX_SIZE + 1] = memory_alloc(waiting->n_items * sizeof *versions);
+    char (*versions)[TAG_MAX_SIZE + 1] = memory_alloc_array(waiting->n_items, sizeof *versions);
     bool has_changed = remove_items(context, commit, displaced);
     struct reason why;
     char text[96];

@@ -200,7 +200,7 @@ static void note_waits(struct watched *watched, const struct promotion *promotio
     for (size_t i = 0; i < evaluation->n_gates; i++) {
         if (!gate_result_passes(evaluation->gates[i].result)) {
             watched->gates =
-                memory_resize(watched->gates, (watched->n_gates + 1) * sizeof *watched->gates);
+                memory_resize_array(watched->gates, watched->n_gates + 1, sizeof *watched->gates);
             snprintf(watched->gates[watched->n_gates++], sizeof *watched->gates,
                      BYTES_FMT "/" BYTES_FMT "/%s", BYTES_ARG(promotion->pipeline),
                      BYTES_ARG(promotion->to), evaluation->gates[i].id);

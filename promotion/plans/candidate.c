@@ -82,8 +82,8 @@ static void add_item(struct candidate *candidate, const struct stage *stage,
 static void begin(struct candidate *out, size_t n_max)
 {
     *out = (struct candidate){.n_items = 0};
-    out->items = memory_zero((n_max + 1) * sizeof *out->items);
-    out->names = memory_zero((n_max + 1) * NAME_MAX_SIZE);
+    out->items = memory_zero_array(n_max + 1, sizeof *out->items);
+    out->names = memory_zero_array(n_max + 1, NAME_MAX_SIZE);
 }
 
 static void finish(struct candidate *candidate)
@@ -166,7 +166,7 @@ void candidate_read(struct bytes value, struct candidate *out)
     out->time_ms = unpack_uint(&in);
     out->n_items = unpack_array(&in);
     CHECK(out->n_items <= PROMOTION_ITEMS_MAX);
-    out->items = memory_zero((out->n_items + 1) * sizeof *out->items);
+    out->items = memory_zero_array(out->n_items + 1, sizeof *out->items);
     for (i = 0; i < out->n_items; i++) {
         unpack_array_of(&in, 2);
         out->items[i].repository = unpack_string(&in, NAME_MAX_SIZE);
@@ -312,7 +312,7 @@ void apply_candidate_put(const struct command_context *context, struct unpacker 
     label = unpack_string(body, PIPELINE_NAME_MAX);
     n = unpack_array(body);
     n = n > PROMOTION_ITEMS_MAX ? 0 : n; /* Too many: the end check fails. */
-    items = memory_zero((n + 1) * sizeof *items);
+    items = memory_zero_array(n + 1, sizeof *items);
     for (i = 0; i < n; i++) {
         unpack_array_of(body, 2);
         items[i].repository = unpack_string(body, NAME_MAX_SIZE);

@@ -57,7 +57,7 @@ void linked_request_part(const struct pipeline *pipeline, const struct promotion
     PRE(index < stages->n);
     *out = *request;
     out->to = stages->names[index];
-    out->expects = memory_zero((request->n_expects + 1) * sizeof *out->expects);
+    out->expects = memory_zero_array(request->n_expects + 1, sizeof *out->expects);
     out->n_expects = 0;
     for (size_t i = 0; i < request->n_expects; i++) {
         if (stage_of(pipeline, stages, request->expects[i].target) == index) {

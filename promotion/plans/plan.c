@@ -77,7 +77,7 @@ static enum error map_items(const struct stage *stage, struct promotion *promoti
     size_t size = promotion_size(promotion), i;
 
     free(promotion->targets);
-    promotion->targets = memory_alloc((size + 1) * NAME_MAX_SIZE);
+    promotion->targets = memory_alloc_array(size + 1, NAME_MAX_SIZE);
     memcpy(promotion->targets + size * NAME_MAX_SIZE, from, strlen(from));
     promotion->from = bytes_of(promotion->targets + size * NAME_MAX_SIZE, strlen(from));
     buffer_init(&name, NAME_MAX_SIZE);

@@ -145,7 +145,7 @@ bool attachment_is_union(struct catalog_txn *txn, struct bytes source, const str
     if (is_union) {
         list_references(facts, &lists[0]);
         both.n = lists[1].n + lists[2].n;
-        both.items = memory_alloc((both.n + 1) * sizeof *both.items);
+        both.items = memory_alloc_array(both.n + 1, sizeof *both.items);
         for (i = 0; i < both.n; i++) {
             both.items[i] = i < lists[1].n ? lists[1].items[i] : lists[2].items[i - lists[1].n];
         }

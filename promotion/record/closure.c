@@ -66,10 +66,10 @@ static void grow(struct search *search)
 
     closure->capacity = closure->capacity == 0 ? 64 : closure->capacity * 2;
     closure->entries =
-        memory_resize(closure->entries, closure->capacity * sizeof *closure->entries);
-    search->queue = memory_resize(search->queue, closure->capacity * sizeof *search->queue);
+        memory_resize_array(closure->entries, closure->capacity, sizeof *closure->entries);
+    search->queue = memory_resize_array(search->queue, closure->capacity, sizeof *search->queue);
     free(closure->slots);
-    closure->slots = memory_zero(2 * closure->capacity * sizeof *closure->slots);
+    closure->slots = memory_zero_array(2 * closure->capacity, sizeof *closure->slots);
     for (size_t i = 0; i < closure->n; i++) {
         closure->slots[slot_of(closure, &closure->entries[i].digest)] = i + 1;
     }
@@ -369,7 +369,7 @@ enum error closure_check_images(struct catalog_txn *txn, struct bytes source, st
                                 const struct digest *root, const struct closure *closure,
                                 size_t *n_visits, struct reason *why)
 {
-    struct gated_images images = {closure, memory_zero(closure->n * sizeof(bool)), 0};
+    struct gated_images images = {closure, memory_zero_array(closure->n, sizeof(bool)), 0};
     struct manifest_record record;
     char digest[DIGEST_TEXT_MAX];
     enum error error = OK;

@@ -161,7 +161,7 @@ void finding_refusal_unpack(struct unpacker *in, struct finding_refusal *out)
 
 static void add_refusal(struct findings *out, struct finding_refusal refusal)
 {
-    out->refusals = memory_resize(out->refusals, (out->n_refusals + 1) * sizeof *out->refusals);
+    out->refusals = memory_resize_array(out->refusals, out->n_refusals + 1, sizeof *out->refusals);
     out->refusals[out->n_refusals++] = refusal;
 }
 
@@ -224,7 +224,7 @@ static void add_finding(struct findings *out, const struct evidence_finding *fin
             out->is_too_much = true;
             continue;
         }
-        out->facts = memory_resize(out->facts, (out->n_facts + 1) * sizeof *out->facts);
+        out->facts = memory_resize_array(out->facts, out->n_facts + 1, sizeof *out->facts);
         out->facts[out->n_facts++] = fact;
     }
     unpack_start(&in, finding->refusals);
@@ -300,9 +300,10 @@ void findings_load(struct catalog_txn *txn, struct bytes repository, const struc
     struct evidence_finding finding;
     size_t n_free = FREE_STEPS, i;
 
-    *out = (struct findings){.repository = repository,
-                             .attached = memory_alloc(FINDINGS_MAX * sizeof *out->attached),
-                             .unverified = memory_alloc(FINDINGS_MAX * sizeof *out->unverified)};
+    *out =
+        (struct findings){.repository = repository,
+                          .attached = memory_alloc_array(FINDINGS_MAX, sizeof *out->attached),
+                          .unverified = memory_alloc_array(FINDINGS_MAX, sizeof *out->unverified)};
     add_referrers_and_tagged(txn, repository, subject, out);
     if (index != NULL && catalog_level(txn) >= IMAGE_PARTS_LEVEL) {
         add_parts(index, subject, out);
@@ -368,7 +369,7 @@ void findings_await_others(struct catalog_txn *txn, const struct digest *subject
     if (catalog_level(txn) < LEVEL_9) {
         return;
     }
-    there.attached = memory_alloc(FINDINGS_MAX * sizeof *there.attached);
+    there.attached = memory_alloc_array(FINDINGS_MAX, sizeof *there.attached);
     CONTENT_USER_FOR_EACH (other, txn, subject) {
         if (!walk_steps(txn, &n_free, ATTACHMENT_TAGS + there.n_attached)) {
             findings->is_too_much = true;
@@ -388,8 +389,8 @@ void findings_await_others(struct catalog_txn *txn, const struct digest *subject
             if (!takes_results_for(txn, other, findings->repository)) {
                 break;
             }
-            findings->others = memory_resize(findings->others,
-                                             (findings->n_others + 1) * sizeof *findings->others);
+            findings->others = memory_resize_array(findings->others, findings->n_others + 1,
+                                                   sizeof *findings->others);
             findings->others[findings->n_others++] = other;
             findings->unverified[findings->n_unverified++] = place.evidence;
         }

@@ -294,8 +294,8 @@ static void find_manifests(struct search *search)
             if (!has_foreign(&record)) {
                 continue;
             }
-            search->foreign =
-                memory_resize(search->foreign, (search->n_foreign + 1) * sizeof *search->foreign);
+            search->foreign = memory_resize_array(search->foreign, search->n_foreign + 1,
+                                                  sizeof *search->foreign);
             search->foreign[search->n_foreign++] = record;
         }
     }

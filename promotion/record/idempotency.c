@@ -79,7 +79,7 @@ static struct bytes find_majority(struct catalog_txn *txn)
 static void forget_oldest(struct catalog_txn *txn, struct bytes actor, size_t n)
 {
     const struct table_key all = key_of_name(BYTES_LITERAL("t"));
-    struct table_key *ages = memory_zero(n * sizeof *ages);
+    struct table_key *ages = memory_zero_array(n, sizeof *ages);
     size_t n_found = 0;
 
     ROW_FOR_EACH (row, table_cursor_under(txn, TABLE_PROMOTION_KEYS, table_key_view(&all))) {

@@ -1,6 +1,7 @@
 #include "promotion/record/image_walk.h"
 
 #include "base/bytes.h"
+#include "base/capped.h"
 #include "base/digest_set.h"
 #include "base/error.h"
 #include "store/catalog/content/holders.h"
@@ -54,7 +55,7 @@ static bool measure(struct walk *walk, struct image_manifest *manifest)
             continue;
         }
         size = image_reference_size(walk->txn, walk->repository, &ref);
-        manifest->bytes = size < UINT64_MAX - manifest->bytes ? manifest->bytes + size : UINT64_MAX;
+        manifest->bytes = capped_add(manifest->bytes, size);
         manifest->has_external = manifest->has_external || ref.external;
         if (ref.kind == REFERENCE_LAYER) {
             manifest->layers++;

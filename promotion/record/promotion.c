@@ -152,7 +152,7 @@ void promotion_init(struct promotion *promotion, size_t n_items)
 {
     PRE(n_items <= PROMOTION_SIZE_MAX);
     *promotion = (struct promotion){.kind = BYTES_LITERAL("promote")};
-    promotion->items = memory_zero((n_items + 1) * sizeof *promotion->items);
+    promotion->items = memory_zero_array(n_items + 1, sizeof *promotion->items);
     promotion->n_items = n_items;
 }
 
@@ -356,21 +356,21 @@ static void unpack_lists(struct unpacker *in, struct promotion *out)
     size_t n = unpack_array(in), i;
 
     CHECK(n <= PROMOTION_ITEMS_MAX);
-    out->items = memory_resize(out->items, (n + 1) * sizeof *out->items);
+    out->items = memory_resize_array(out->items, n + 1, sizeof *out->items);
     memset(out->items, 0, (n + 1) * sizeof *out->items);
     for (out->n_items = 0; out->n_items < n; out->n_items++) {
         unpack_item(in, &out->items[out->n_items]);
     }
     n = unpack_array(in);
     CHECK(n <= APPROVALS_MAX);
-    out->approvals = memory_resize(out->approvals, (n + 1) * sizeof *out->approvals);
+    out->approvals = memory_resize_array(out->approvals, n + 1, sizeof *out->approvals);
     for (i = 0; i < n; i++) {
         unpack_approval(in, &out->approvals[i]);
     }
     out->n_approvals = n;
     n = unpack_array(in);
     CHECK(n <= OVERRIDES_MAX);
-    out->overrides = memory_resize(out->overrides, (n + 1) * sizeof *out->overrides);
+    out->overrides = memory_resize_array(out->overrides, n + 1, sizeof *out->overrides);
     for (i = 0; i < n; i++) {
         unpack_override(in, &out->overrides[i]);
     }
@@ -383,7 +383,7 @@ static void unpack_rollback(struct unpacker *in, struct promotion *out)
     rollback_terms_unpack(in, &out->rollback);
     out->n_leaving = unpack_array(in);
     CHECK(out->n_leaving <= PROMOTION_ITEMS_MAX);
-    out->items = memory_resize(out->items, (promotion_size(out) + 1) * sizeof *out->items);
+    out->items = memory_resize_array(out->items, promotion_size(out) + 1, sizeof *out->items);
     for (size_t i = out->n_items; i < promotion_size(out); i++) {
         out->items[i] = (struct promotion_item){.n_tags = 0};
         unpack_array_of(in, 2);

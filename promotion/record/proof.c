@@ -148,7 +148,7 @@ bool proof_is_answered(struct catalog_txn *txn, struct bytes id, uint64_t member
 
 size_t proof_copies(struct catalog_txn *txn, const struct proof *proof, uint64_t since_ms)
 {
-    struct digest *digests = memory_zero(proof->n * sizeof *digests);
+    struct digest *digests = memory_zero_array(proof->n, sizeof *digests);
     size_t least = proof->n == 0 ? 0 : MEMBERS_MAX;
 
     proof_digests(proof, digests);
@@ -338,7 +338,7 @@ static void statement_store(const struct command_context *context, struct bytes 
 static void copies_note(const struct command_context *context, const struct proof *proof,
                         uint64_t member, const uint8_t *bits)
 {
-    struct digest *digests = memory_zero(proof->n * sizeof *digests);
+    struct digest *digests = memory_zero_array(proof->n, sizeof *digests);
 
     proof_digests(proof, digests);
     for (size_t i = 0; i < proof->n; i++) {

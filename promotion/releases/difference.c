@@ -536,7 +536,7 @@ static bool add_offer(const struct comparison *comparison, const struct release 
     struct release_offer *offer;
     int order;
 
-    out->offers = memory_resize(out->offers, (out->n_offers + 1) * sizeof *offer);
+    out->offers = memory_resize_array(out->offers, out->n_offers + 1, sizeof *offer);
     offer = &out->offers[out->n_offers++];
     *offer = (struct release_offer){.image = release_image_of(comparison->source, &release->digest),
                                     .is_leader = release == comparison->leader};

@@ -411,7 +411,7 @@ static bool enter_items(struct releases *releases, const struct promotion *promo
         const struct promotion_item *item = &promotion->items[i];
 
         if (item->n_tags > 0 && bytes_equal(item->target, releases->repository)) {
-            entries = memory_resize(entries, (n + 1) * sizeof *entries);
+            entries = memory_resize_array(entries, n + 1, sizeof *entries);
             entries[n] =
                 (struct release_entry){.requested_ms = promotion->created_ms, .time_ms = time_ms};
             read_entry(releases, item, &entries[n++]);

@@ -428,7 +428,7 @@ static struct promotion_item *provide_item(struct promotion *rollback, struct by
         return NULL;
     }
     rollback->items =
-        memory_resize(rollback->items, (promotion_size(rollback) + 2) * sizeof *rollback->items);
+        memory_resize_array(rollback->items, promotion_size(rollback) + 2, sizeof *rollback->items);
     memmove(&rollback->items[at + 1], &rollback->items[at],
             (promotion_size(rollback) - at) * sizeof *rollback->items);
     rollback->n_items++;
@@ -462,7 +462,7 @@ static void return_new_tags(struct catalog_txn *txn, const struct stage *stage,
             break;
         }
         if (rollback->new_tags == NULL) {
-            rollback->new_tags = memory_alloc(NEW_TAGS_MAX * sizeof *rollback->new_tags);
+            rollback->new_tags = memory_alloc_array(NEW_TAGS_MAX, sizeof *rollback->new_tags);
         }
         tag_copy(rollback->new_tags[rollback->n_new_tags], tag);
         tag = bytes_of_string(rollback->new_tags[rollback->n_new_tags++]);
@@ -499,9 +499,9 @@ static enum rollback_rest drop_needless(struct catalog_txn *txn, const struct st
     search->stage = stage;
     search->rollback = rollback;
     search->why = why;
-    search->standings = memory_zero(size * sizeof *search->standings);
-    search->is_dropped = memory_zero(size * sizeof *search->is_dropped);
-    search->items = memory_alloc(size * sizeof *search->items);
+    search->standings = memory_zero_array(size, sizeof *search->standings);
+    search->is_dropped = memory_zero_array(size, sizeof *search->is_dropped);
+    search->items = memory_alloc_array(size, sizeof *search->items);
     memcpy(search->items, rollback->items, size * sizeof *search->items);
     read_repositories(search, false);
     read_repositories(search, true);

@@ -46,7 +46,7 @@ bool keep_bounds_add_image(struct retention_bounds *bounds, const struct digest 
     }
     PRE(bounds->n_images < KEEP_COUNT_MAX);
     if (bounds->images == NULL) {
-        bounds->images = memory_alloc(KEEP_COUNT_MAX * sizeof *bounds->images);
+        bounds->images = memory_alloc_array(KEEP_COUNT_MAX, sizeof *bounds->images);
     }
     bounds->images[bounds->n_images++] = *digest;
     return true;

@@ -84,7 +84,7 @@ static void newest_add(struct retention_plan *plan, const struct retention_rule 
     struct plan_name *name;
 
     if (plan->newest == NULL) {
-        plan->newest = memory_alloc(2 * rule->newest * sizeof *plan->newest);
+        plan->newest = memory_alloc_array(2 * rule->newest, sizeof *plan->newest);
     }
     if (plan->n_newest == 2 * rule->newest) {
         newest_cut(plan, rule);
@@ -462,7 +462,7 @@ void retention_plan_prove(struct retention_plan *plan, struct retention_batch *b
 {
     if (plan->proof == NULL) {
         plan->proof =
-            memory_alloc((KEEP_COUNT_MAX + 2 * RETENTION_VERSIONS_MAX) * sizeof *plan->proof);
+            memory_alloc_array(KEEP_COUNT_MAX + 2 * RETENTION_VERSIONS_MAX, sizeof *plan->proof);
     }
     batch->repository = bytes_of(plan->repository, plan->repository_size);
     batch->rule = bytes_of_string(plan->rule);

@@ -94,7 +94,7 @@ void version_ranks_finish(struct version_ranks *ranks)
         return;
     }
     qsort(ranks->tags, n, sizeof(struct ranked_tag *), by_series_highest_first);
-    ranks->series = memory_resize(ranks->series, n * sizeof *ranks->series);
+    ranks->series = memory_resize_array(ranks->series, n, sizeof *ranks->series);
     ranks->n_tags = ranks->n_series = 0;
     ranks->a_release = NULL;
     for (size_t i = 0; i < n; i++) {
@@ -110,7 +110,8 @@ void version_ranks_add(struct version_ranks *ranks, struct bytes tag, uint64_t p
     if (ranks->n_tags == ranks->capacity) {
         version_ranks_finish(ranks); /* Drops the tags that are displaced by now. */
         ranks->capacity = 2 * ranks->n_tags + 16;
-        ranks->tags = memory_resize(ranks->tags, ranks->capacity * sizeof(struct ranked_tag *));
+        ranks->tags =
+            memory_resize_array(ranks->tags, ranks->capacity, sizeof(struct ranked_tag *));
     }
     ranked = memory_alloc(sizeof *ranked + tag.size);
     memcpy(ranked->name, tag.data, tag.size);

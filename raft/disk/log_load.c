@@ -396,7 +396,7 @@ static enum error load_listed(struct replay *replay, struct reason *why)
     size_t n_segments = out->segments.n;
     enum error error = check_numbers(replay, why);
 
-    replay->batches = memory_zero(n_segments * sizeof *replay->batches);
+    replay->batches = memory_zero_array(n_segments, sizeof *replay->batches);
     for (size_t i = 0; i < out->segments.n && error == OK; i++) {
         error = load_segment(replay, i, why);
     }
@@ -503,7 +503,7 @@ static enum error salvage_run(struct replay *replay, size_t *at, struct reason *
     enum error error = OK;
 
     replay->begin = *at;
-    replay->batches = memory_zero(n_segments * sizeof *replay->batches);
+    replay->batches = memory_zero_array(n_segments, sizeof *replay->batches);
     while (error == OK && *at < segments->n) {
         if (*at > replay->begin &&
             segments->items[*at].number != segments->items[*at - 1].number + 1) {

@@ -66,7 +66,7 @@ enum error snapshot_names_read(const char *directory, struct snapshot_names *out
         struct snapshot_name name;
 
         if (parse_name(item->d_name, &name)) {
-            out->items = memory_resize(out->items, (out->n + 1) * sizeof *out->items);
+            out->items = memory_resize_array(out->items, out->n + 1, sizeof *out->items);
             out->items[out->n++] = name;
         }
     }

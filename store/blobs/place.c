@@ -273,7 +273,7 @@ static enum error save_at_once(struct blob_store *store, struct small_blob *blob
     if (fd < 0) {
         return fail_errno(why, errno, "open uploads/");
     }
-    staged = memory_zero(n * sizeof *staged);
+    staged = memory_zero_array(n, sizeof *staged);
     for (size_t i = 0; i < n && error == OK; i++) {
         error = stage(store, blobs[i].content, &staged[i], why);
     }

@@ -48,8 +48,8 @@ void changes_init(struct changes *changes)
 {
     *changes = (struct changes){.first = 1, .end = 1};
     list_init(&changes->listeners);
-    changes->pending = memory_alloc(CHANGES_KEPT * sizeof *changes->pending);
-    changes->ring = memory_alloc(CHANGES_KEPT * sizeof *changes->ring);
+    changes->pending = memory_alloc_array(CHANGES_KEPT, sizeof *changes->pending);
+    changes->ring = memory_alloc_array(CHANGES_KEPT, sizeof *changes->ring);
 }
 
 void changes_release(struct changes *changes)

@@ -61,7 +61,7 @@ struct name_index *name_index_make(struct catalog_txn *txn, enum table table)
         n += index->ends[bucket];
         index->ends[bucket] = index->starts[bucket];
     }
-    index->offsets = memory_zero(((size_t)n + 1) * sizeof *index->offsets);
+    index->offsets = memory_zero_array((size_t)n + 1, sizeof *index->offsets);
     for (size_t offset = 0; offset < index->names.size;) {
         struct bytes name = name_at(index, offset);
 

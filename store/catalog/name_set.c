@@ -33,7 +33,7 @@ static void grow(struct names *names)
     struct names old = *names;
 
     names->capacity = 4 * old.n;
-    names->more = memory_zero(names->capacity * (sizeof *names->more + 2 * sizeof(uint32_t)));
+    names->more = memory_zero_array(names->capacity, sizeof *names->more + 2 * sizeof(uint32_t));
     for (size_t i = 0; i < old.n; i++) {
         names->more[i] = names_at(&old, i);
         *slot_of(names, names->more[i]) = (uint32_t)i + 1;

@@ -71,7 +71,7 @@ static void build(struct stage_rule_index *index, struct catalog_txn *txn)
 {
     struct stage_rule rule;
 
-    index->entries = memory_alloc((table_count(txn, TABLE_RULES) + 1) * sizeof *index->entries);
+    index->entries = memory_alloc_array(table_count(txn, TABLE_RULES) + 1, sizeof *index->entries);
     STAGE_RULE_FOR_EACH (rule, txn) {
         struct bytes start = repository_glob_prefix(rule.pattern);
 

@@ -38,7 +38,7 @@ void mapped_groups_add(struct mapped_groups *groups, const uint8_t id[EXTERNAL_G
         group.name = memory_string(""); /* It has no members. */
     }
     memcpy(group.id, id, sizeof group.id);
-    groups->list = memory_resize(groups->list, (groups->n + 1) * sizeof *groups->list);
+    groups->list = memory_resize_array(groups->list, groups->n + 1, sizeof *groups->list);
     groups->list[groups->n++] = group;
 }
 

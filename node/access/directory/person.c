@@ -504,7 +504,7 @@ enum error people_find(struct ldap_link *link, const struct directory_traits *tr
                        const struct bytes *ids, size_t n, struct person *found, struct reason *why)
 {
     /* Room for twice as many: a view of the tree may show a person again. */
-    struct finds finds = {traits, BYTES_NONE, memory_zero(2 * n * sizeof *found), 2 * n, 0};
+    struct finds finds = {traits, BYTES_NONE, memory_zero_array(2 * n, sizeof *found), 2 * n, 0};
     struct buffer filter;
     enum error error;
 
@@ -593,7 +593,7 @@ static enum error find_again(struct ldap_link *link, const struct directory_trai
 enum error people_are_visible(struct ldap_link *link, const struct directory_traits *traits,
                               const char *reader, struct reason *why)
 {
-    struct person *found = memory_zero(PEOPLE_SAMPLE * sizeof *found);
+    struct person *found = memory_zero_array(PEOPLE_SAMPLE, sizeof *found);
     struct reason problem;
     size_t n;
     enum error error = search_sample(link, traits, found, &n, &problem);

@@ -351,7 +351,7 @@ static enum error ask_person(struct session *session, struct directory_lookup *l
 
 static enum error ask_people(struct session *session, struct directory_lookup *lookup)
 {
-    struct person *found = memory_zero(PEOPLE_MAX * sizeof *found);
+    struct person *found = memory_zero_array(PEOPLE_MAX, sizeof *found);
     struct bytes ids[PEOPLE_MAX];
     size_t i, n_found = 0;
     enum error error;

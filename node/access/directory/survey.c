@@ -68,7 +68,7 @@ static enum error note(struct survey *survey, enum error error, const struct rea
 static enum error check_people(struct ldap_link *link, const struct directory_traits *traits,
                                struct mapped_groups *groups, bool *is_listed, struct reason *why)
 {
-    struct person *people = memory_zero(PEOPLE_SAMPLE * sizeof *people);
+    struct person *people = memory_zero_array(PEOPLE_SAMPLE, sizeof *people);
     const struct person *hidden = NULL;
     struct memberships found;
     size_t n = 0, n_hidden = 0;

@@ -112,7 +112,7 @@ static enum error pack_members(const json_t *list, struct buffer *out, struct re
         return fail(why, ERROR_INVALID, "members must be a list of at most %u users and groups",
                     GROUP_MEMBERS_MAX);
     }
-    names = memory_zero((n + 1) * sizeof *names);
+    names = memory_zero_array(n + 1, sizeof *names);
     for (i = 0; i < n; i++) {
         names[i] = json_string_value(json_array_get(list, i));
         if (names[i] == NULL || names[i][0] == '\0' || strlen(names[i]) > SUBJECT_MAX) {

@@ -118,7 +118,7 @@ static void gone_metrics(struct worker *worker, struct buffer *out)
 /* The lag of a followed cluster is the most that is lost if that cluster fails. */
 static void mirror_metrics(struct worker *worker, struct buffer *out)
 {
-    struct mirror_progress *mirrors = memory_zero(MIRRORS_MAX * sizeof *mirrors);
+    struct mirror_progress *mirrors = memory_zero_array(MIRRORS_MAX, sizeof *mirrors);
     uint64_t now_ms = agreed_time_ms(worker);
     struct catalog_txn txn;
     size_t n, i;

@@ -135,7 +135,7 @@ static void applying_release(void *state)
  * incomplete: another name may already belong to a new remote. */
 static void note_results(struct config_plan *plan, struct bytes body)
 {
-    struct bytes *bodies = memory_zero((plan->n + 1) * sizeof *bodies);
+    struct bytes *bodies = memory_zero_array(plan->n + 1, sizeof *bodies);
 
     if (bundle_bodies(body, bodies, plan->n) == OK) {
         for (size_t i = 0; i < plan->n; i++) {
@@ -170,7 +170,7 @@ static enum error check_body(const json_t *body, struct reason *why)
 
 static enum error write_bundle(struct api_call *call, const struct config_plan *plan)
 {
-    struct bytes *commands = memory_zero((plan->n + 1) * sizeof *commands);
+    struct bytes *commands = memory_zero_array(plan->n + 1, sizeof *commands);
 
     for (size_t i = 0; i < plan->n; i++) {
         commands[i] = buffer_view(&plan->steps[i].command);

@@ -158,7 +158,7 @@ static enum error add_step(struct planning *planning, enum config_action action,
     if (after != NULL && planning->kind->conceal != NULL) {
         planning->kind->conceal(planning->txn, name, after);
     }
-    plan->steps = memory_resize(plan->steps, (plan->n + 1) * sizeof *plan->steps);
+    plan->steps = memory_resize_array(plan->steps, plan->n + 1, sizeof *plan->steps);
     plan->steps[plan->n++] = step;
     return OK;
 }

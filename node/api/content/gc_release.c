@@ -149,7 +149,7 @@ static void ask_all(struct api_call *call)
 
 static void renew_some(struct api_call *call, struct release *release)
 {
-    struct content_name *names = memory_zero(GRACE_RENEW_MAX * sizeof *names);
+    struct content_name *names = memory_zero_array(GRACE_RENEW_MAX, sizeof *names);
     size_t n = 0;
 
     while (n < GRACE_RENEW_MAX && unpack_end(&release->left) != OK &&

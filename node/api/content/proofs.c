@@ -165,7 +165,7 @@ static json_t *statement_json(struct catalog_txn *txn, const struct proof_statem
 /* How many of its blobs may leave the disks, so that too few nodes can prove them. */
 static size_t count_cold(struct catalog_txn *txn, const struct proof *proof)
 {
-    struct digest *digests = memory_zero(proof->n * sizeof *digests);
+    struct digest *digests = memory_zero_array(proof->n, sizeof *digests);
     struct blob_record blob;
     size_t n = 0;
 

@@ -502,7 +502,7 @@ static int compare_findings(const void *left, const void *right)
 void findings_sort(json_t *list)
 {
     size_t n = json_array_size(list);
-    json_t **findings = memory_alloc((n + 1) * sizeof(json_t *));
+    json_t **findings = memory_alloc_array(n + 1, sizeof(json_t *));
 
     for (size_t i = 0; i < n; i++) {
         findings[i] = json_incref(json_array_get(list, i));

@@ -76,7 +76,7 @@ static int compare_hashes(const void *left, const void *right)
 static struct words *words_make(struct bytes content)
 {
     size_t room = 1024, n = 0;
-    uint32_t *hashes = memory_alloc(room * sizeof *hashes);
+    uint32_t *hashes = memory_alloc_array(room, sizeof *hashes);
     struct words head = {.n = 0}, *words;
     struct bytes word;
 
@@ -86,7 +86,7 @@ static struct words *words_make(struct bytes content)
         }
         if (n == room) {
             room *= 2;
-            hashes = memory_resize(hashes, room * sizeof *hashes);
+            hashes = memory_resize_array(hashes, room, sizeof *hashes);
         }
         hashes[n++] = hash_of(word);
         for (size_t i = 0; i + 3 <= word.size; i++) {

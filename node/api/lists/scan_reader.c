@@ -182,7 +182,7 @@ static json_t *ask(struct scan_reader *reader, const struct question *question)
     } else if (answer == NULL && json_object_get(reader->asked, blob) == NULL) {
         json_object_set_new(reader->asked, blob, json_true());
         reader->questions =
-            memory_resize(reader->questions, (reader->n_questions + 1) * sizeof *question);
+            memory_resize_array(reader->questions, reader->n_questions + 1, sizeof *question);
         reader->questions[reader->n_questions++] = *question;
     }
     return json_is_null(answer) ? NULL : answer;

@@ -245,7 +245,7 @@ static void ids_init(struct ids *ids, size_t n_findings)
     while (n_buckets < n_findings) {
         n_buckets *= 2;
     }
-    *ids = (struct ids){.all = memory_alloc((n_findings + 1) * sizeof *ids->all),
+    *ids = (struct ids){.all = memory_alloc_array(n_findings + 1, sizeof *ids->all),
                         .capacity = n_findings};
     map_init(&ids->map, n_buckets);
 }

@@ -105,7 +105,7 @@ static void add_row(struct stage_iterator *iterator, const struct stage_step *st
     struct result *result = &container_of(iterator, struct stage_survey, iterator)->next;
     struct row *row;
 
-    result->rows = memory_resize(result->rows, (result->n + 1) * sizeof *result->rows);
+    result->rows = memory_resize_array(result->rows, result->n + 1, sizeof *result->rows);
     row = &result->rows[result->n++];
     snprintf(row->pipeline, sizeof row->pipeline, "%s", step->pipeline->name);
     snprintf(row->stage, sizeof row->stage, "%s", step->stage->name);

@@ -164,7 +164,7 @@ struct versions *versions_select(struct catalog_txn *txn, struct bytes repositor
     struct bytes tag;
 
     PRE(n > 0);
-    selection.list = memory_zero(2 * n * sizeof *selection.list);
+    selection.list = memory_zero_array(2 * n, sizeof *selection.list);
     TAG_FOR_EACH (tag, txn, repository, BYTES_NONE) {
         const struct versioned one = versioned_of(tag);
 

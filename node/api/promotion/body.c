@@ -94,7 +94,7 @@ static enum error parse_items(const json_t *document, struct promotion_request *
         return fail(why, ERROR_INVALID, "items must be a list of 1 to %d images",
                     PROMOTION_ITEMS_MAX);
     }
-    out->items = memory_zero(size * sizeof *out->items);
+    out->items = memory_zero_array(size, sizeof *out->items);
     for (; out->n_items < json_array_size(items) && error == OK; out->n_items++) {
         error = parse_item(json_array_get(items, out->n_items), out->n_items,
                            &out->items[out->n_items], why);
@@ -141,7 +141,7 @@ static enum error parse_expect(json_t *expect, struct promotion_request *out, st
     if (expect != NULL && !json_is_object(expect)) {
         return fail(why, ERROR_INVALID, "expect must be an object: {\"repo:tag\": digest or null}");
     }
-    out->expects = memory_zero((json_object_size(expect) + 1) * sizeof *out->expects);
+    out->expects = memory_zero_array(json_object_size(expect) + 1, sizeof *out->expects);
     for (; iterator != NULL; iterator = json_object_iter_next(expect, iterator)) {
         struct promotion_expect *item = &out->expects[out->n_expects++];
         struct bytes name = bytes_of_string(json_object_iter_key(iterator));

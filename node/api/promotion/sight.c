@@ -196,7 +196,7 @@ static void find_part(struct sight *sight)
     struct promotion *part = &sight->part;
 
     *part = *promotion;
-    part->items = memory_zero((sight->n_visible + 1) * sizeof *part->items);
+    part->items = memory_zero_array(sight->n_visible + 1, sizeof *part->items);
     part->n_items = part->n_leaving = 0;
     for (size_t i = 0; i < promotion_size(promotion); i++) {
         if (promotion_item_is_visible(sight->access, &promotion->items[i])) {

@@ -181,7 +181,7 @@ static void set_checks(struct catalog_txn *txn, const struct promotion *promotio
     struct checks checks = {.txn = txn,
                             .promotion = promotion,
                             .list = json_array(),
-                            .kept = memory_alloc(KEPT_CHECKS_MAX * sizeof *checks.kept)};
+                            .kept = memory_alloc_array(KEPT_CHECKS_MAX, sizeof *checks.kept)};
 
     checks.n_kept = kept_checks_load(txn, promotion->id, checks.kept, &checks.is_all_kept);
     for (size_t i = 0; i < json_array_size(outcomes); i++) {

@@ -114,7 +114,7 @@ static bool approval_finishes(struct exchange *exchange, struct catalog_txn *txn
     struct promotion approved = *promotion;
     bool passes = n < APPROVALS_MAX;
 
-    approved.approvals = memory_zero((n + 1) * sizeof *approved.approvals);
+    approved.approvals = memory_zero_array(n + 1, sizeof *approved.approvals);
     for (size_t i = 0; i < n; i++) {
         approved.approvals[i] = promotion->approvals[i];
     }

@@ -86,7 +86,7 @@ static void all_answered(struct exchange *exchange)
     const json_t *list = exchange_data(exchange);
     struct catalog_txn txn;
     size_t n = json_array_size(list), i;
-    json_t **sorted = memory_zero((n + 1) * sizeof *sorted);
+    json_t **sorted = memory_zero_array(n + 1, sizeof *sorted);
     json_t *out = json_array();
 
     for (i = 0; i < n; i++) {

@@ -59,7 +59,7 @@ static void write_push(struct api_call *call, const struct manifest_record *mani
     REFERENCE_FOR_EACH (reference, manifest) {
         put->n_references++;
     }
-    references = memory_alloc((put->n_references + 1) * sizeof *references);
+    references = memory_alloc_array(put->n_references + 1, sizeof *references);
     put->n_references = 0;
     REFERENCE_FOR_EACH (reference, manifest) {
         references[put->n_references++] = reference;

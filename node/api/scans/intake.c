@@ -534,8 +534,8 @@ static enum error same_write(struct api_call *call)
     if (error != OK) {
         return error;
     }
-    images = memory_zero(same->n_images * sizeof *images);
-    texts = memory_alloc(same->n_images * DIGEST_TEXT_MAX);
+    images = memory_zero_array(same->n_images, sizeof *images);
+    texts = memory_alloc_array(same->n_images, DIGEST_TEXT_MAX);
     for (size_t i = 0; i < same->n_images; i++) {
         char *fingerprint = texts + i * DIGEST_TEXT_MAX;
 

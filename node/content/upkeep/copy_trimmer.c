@@ -231,7 +231,7 @@ static void told_cb(struct periodic_proposal *propose, enum error error,
 
 static void batch_tell(struct copy_trimmer *trimmer)
 {
-    struct copy_evidence *evidence = memory_alloc(trimmer->n * sizeof *evidence);
+    struct copy_evidence *evidence = memory_alloc_array(trimmer->n, sizeof *evidence);
     uint64_t self = peers_self(trimmer->worker->peers);
     struct digest digests[RELEASE_BATCH];
     struct catalog_txn txn;

@@ -107,7 +107,7 @@ static bool awaits_files(struct catalog_txn *txn, const struct proof *proof, uin
     if (!catalog_has_unfiled(txn) || proof->time_ms + 2 * (uint64_t)UNFILED_WAIT_MS < now_ms) {
         return false;
     }
-    digests = memory_zero(proof->n * sizeof *digests);
+    digests = memory_zero_array(proof->n, sizeof *digests);
     proof_digests(proof, digests);
     for (size_t i = 0; i < proof->n && !awaits; i++) {
         awaits = catalog_blob(txn, &digests[i], &blob) == OK && blob.is_unfiled;
@@ -124,7 +124,7 @@ static void take_proof(struct prover *prover, const struct proof *proof)
     (void)log_origin_read(proof->request, &prover->request);
     prover->closure = proof->closure;
     prover->n = proof->n;
-    prover->digests = memory_zero(proof->n * sizeof *prover->digests);
+    prover->digests = memory_zero_array(proof->n, sizeof *prover->digests);
     proof_digests(proof, prover->digests);
 }
 

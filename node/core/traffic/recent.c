@@ -37,9 +37,9 @@ struct recent *recent_open(void)
     struct recent *recent = memory_zero(sizeof *recent);
 
     CHECK(uv_mutex_init(&recent->lock) == 0);
-    recent->all = (struct ring){memory_zero(RECENT_MAX * sizeof(struct item)), RECENT_MAX, 0};
-    recent->failed =
-        (struct ring){memory_zero(RECENT_FAILED_MAX * sizeof(struct item)), RECENT_FAILED_MAX, 0};
+    recent->all = (struct ring){memory_zero_array(RECENT_MAX, sizeof(struct item)), RECENT_MAX, 0};
+    recent->failed = (struct ring){memory_zero_array(RECENT_FAILED_MAX, sizeof(struct item)),
+                                   RECENT_FAILED_MAX, 0};
     return recent;
 }
 
@@ -162,7 +162,7 @@ static json_t *describe(const struct item *item, const char *node)
 
 void recent_find(struct recent *recent, struct bytes id, const char *node, json_t *out)
 {
-    struct item *found = memory_zero(RECENT_ANSWER_MAX * sizeof *found);
+    struct item *found = memory_zero_array(RECENT_ANSWER_MAX, sizeof *found);
     size_t n;
 
     uv_mutex_lock(&recent->lock);

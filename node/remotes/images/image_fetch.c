@@ -11,6 +11,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/capped.h"
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/digest_set.h"
@@ -117,7 +118,7 @@ static void add_blob(struct image_fetch *fetch, const struct digest *digest, uin
     fetch->blobs =
         array_grow(fetch->blobs, fetch->n_blobs, &fetch->blobs_capacity, sizeof *fetch->blobs);
     fetch->blobs[fetch->n_blobs++] = (struct image_blob){*digest, size};
-    fetch->bytes += size;
+    fetch->bytes = capped_add(fetch->bytes, size);
 }
 
 /* Add a config or layer. Those with URLs of their own are never fetched, nor promoted. */

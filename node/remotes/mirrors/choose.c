@@ -108,7 +108,7 @@ static void choose_newest(const struct mirror_settings *settings, const json_t *
                           struct tag_choice *out)
 {
     size_t size = json_array_size(list), n = 0, n_in_group = 0;
-    struct ranked *ranks = memory_zero((size + 1) * sizeof *ranks);
+    struct ranked *ranks = memory_zero_array(size + 1, sizeof *ranks);
 
     for (size_t i = 0; i < size; i++) {
         struct bytes tag = item_at(list, i);

@@ -241,7 +241,7 @@ static unsigned run_turn(struct mirrors *mirrors, const struct consensus_status 
         struct mirror_record mirror;
         struct mirrored record;
 
-        turn.entries = memory_zero(MIRRORS_MAX * sizeof *turn.entries);
+        turn.entries = memory_zero_array(MIRRORS_MAX, sizeof *turn.entries);
         MIRROR_FOR_EACH (mirror, &turn.txn) {
             add_mirror(&turn, &mirror);
         }

@@ -88,7 +88,7 @@ static void propose(struct receipts_fetch *fetch, const struct read_receipt *con
     const struct receipt receipt = {.id = bytes_of_string(current(fetch)),
                                     .remote = bytes_of_string(fetch->remote),
                                     .envelope = envelope};
-    struct digest *images = memory_alloc(RECEIPT_DIGESTS_MAX * sizeof *images);
+    struct digest *images = memory_alloc_array(RECEIPT_DIGESTS_MAX, sizeof *images);
     size_t n = receipt_images(content, images, RECEIPT_DIGESTS_MAX);
     struct command_id id;
 

@@ -185,7 +185,7 @@ static void note_trouble(struct sync *sync, const char *what, const struct reaso
 
 static void report_repositories(struct sync *sync, const json_t *list)
 {
-    struct bytes *names = memory_zero(MIRROR_REPOSITORIES_MAX * sizeof *names);
+    struct bytes *names = memory_zero_array(MIRROR_REPOSITORIES_MAX, sizeof *names);
     struct mirror_sync report = {.repositories = names};
     const struct remote_settings *remote;
     struct buffer text;
@@ -239,7 +239,7 @@ static struct bytes current(const struct sync *sync)
 /* Report the tags that the mirror includes now; without a list, the previous ones. */
 static void report_tags(struct sync *sync)
 {
-    struct mirrored_tag *tags = memory_zero(MIRROR_TAGS_MAX * sizeof *tags);
+    struct mirrored_tag *tags = memory_zero_array(MIRROR_TAGS_MAX, sizeof *tags);
     struct mirror_sync report = {.tags = tags};
 
     report.n_tags = kept_list(sync->kept, sync->list != NULL ? &sync->choice : NULL, tags);
@@ -451,7 +451,7 @@ static void tag_next(struct sync *sync)
  * Returns false if nothing is reported. */
 static bool protect_new_tags(struct sync *sync)
 {
-    struct mirrored_tag *tags = memory_zero(MIRROR_TAGS_MAX * sizeof *tags);
+    struct mirrored_tag *tags = memory_zero_array(MIRROR_TAGS_MAX, sizeof *tags);
     size_t n = kept_list_with_new(sync->kept, &sync->choice, tags);
     struct mirrored previous;
     struct catalog_txn txn;

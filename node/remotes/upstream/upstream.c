@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "base/capped.h"
 #include "base/clock.h"
 #include "base/digest.h"
 #include "base/error.h"
@@ -137,7 +138,7 @@ struct upstream_transfer *upstream_begin(struct registry *registry,
     transfer->repository = memory_string(ask->repository);
     transfer->reference = memory_string(ask->reference != NULL ? ask->reference : "");
     transfer->position = ask->offset;
-    transfer->end = ask->length > 0 ? ask->offset + ask->length : UINT64_MAX;
+    transfer->end = ask->length > 0 ? capped_add(ask->offset, ask->length) : UINT64_MAX;
     transfer->started_ms = clock_monotonic_ms();
     list_init(&transfer->turn);
     list_init(&transfer->login.link);

@@ -402,7 +402,7 @@ static bool make_room(const struct command_context *context, struct bytes glob,
     /* The user who pushed is not the one who removes them. */
     acting.actor = BYTES_LITERAL("caisson");
     acting.from = acting.origin = acting.promotion = BYTES_NONE;
-    choosing.out = memory_alloc(EVICT_IMAGES_MAX * sizeof *choosing.out);
+    choosing.out = memory_alloc_array(EVICT_IMAGES_MAX, sizeof *choosing.out);
     if (choose_of_caches(&choosing) && !is_cache) {
         choose_of_remotes(&choosing, BYTES_NONE);
     }

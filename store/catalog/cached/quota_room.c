@@ -1,5 +1,6 @@
 #include "store/catalog/cached/quota_room.h"
 
+#include "base/capped.h"
 #include "base/digest.h"
 #include "store/catalog/cached/freeable.h"
 #include "store/catalog/catalog_read.h"
@@ -27,8 +28,7 @@ static enum error check_unnamed(struct catalog_txn *txn, uint64_t size, struct b
     uint64_t more = quota->max_bytes > UNNAMED_MIN ? quota->max_bytes : UNNAMED_MIN;
     struct collection_setting setting;
 
-    if (quota->max_bytes > UINT64_MAX - more ||
-        quota->used.bytes + size <= quota->max_bytes + more) {
+    if (quota->used.bytes + size <= capped_add(quota->max_bytes, more)) {
         return OK;
     }
     catalog_collection_setting(txn, &setting);

@@ -66,7 +66,7 @@ struct write_rules write_rules_of(struct catalog_txn *txn, struct bytes glob)
     struct write_rules list = {.txn = txn};
     struct stage_rule rule;
 
-    list.rules = memory_alloc((table_count(txn, TABLE_RULES) + 1) * sizeof *list.rules);
+    list.rules = memory_alloc_array(table_count(txn, TABLE_RULES) + 1, sizeof *list.rules);
     STAGE_RULE_FOR_EACH_NEAR (rule, txn, glob) {
         list.rules[list.n++] = rule;
     }

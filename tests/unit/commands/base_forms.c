@@ -10,6 +10,7 @@
 #include "tests/lib/test.h"
 
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <stdio.h>
 
 #define ROUNDS  20000u
@@ -45,7 +46,7 @@ static void test_size__is_its_number_times_its_unit_or_out_of_range(void **)
                  product;
         size_t unit = draw(COUNT(units));
         int spaces = (int)draw(3);
-        bool fits = !__builtin_mul_overflow(number, units[unit].bytes, &product) && product <= most;
+        bool fits = !ckd_mul(&product, number, units[unit].bytes) && product <= most;
         enum error expected = fits ? OK : ERROR_RANGE;
         char text[40];
 

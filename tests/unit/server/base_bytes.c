@@ -1,6 +1,7 @@
 #include "base/base64.h"
 #include "base/bytes.h"
 #include "base/bytes_trim.h"
+#include "base/capped.h"
 #include "base/crc32c.h"
 #include "base/digest.h"
 #include "base/error.h"
@@ -113,6 +114,13 @@ static void test_hex__has_one_text_for_a_value(void **)
     assert_true(hex_parse_u64(BYTES_LITERAL("0123456789abcdef"), &number));
     assert_true(number == 0x0123456789abcdef);
     assert_false(hex_parse_u64(BYTES_LITERAL("123456789abcdef"), &number));
+}
+
+static void test_capped_add__never_wraps_around(void **)
+{
+    assert_int_equal(capped_add(2, 3), 5);
+    assert_int_equal(capped_add(UINT64_MAX - 2, 1), UINT64_MAX - 1);
+    assert_int_equal(capped_add(capped_add(INT64_MAX, INT64_MAX), 3), UINT64_MAX);
 }
 
 static void test_pack__round_trip(void **)
@@ -372,6 +380,7 @@ int main(void)
         cmocka_unit_test(test_base64__is_strict),
         cmocka_unit_test(test_base64__each_encoding_is_what_its_strict_form_reads),
         cmocka_unit_test(test_base64__of_a_login_is_read_loosely),
+        cmocka_unit_test(test_capped_add__never_wraps_around),
         cmocka_unit_test(test_pack__round_trip),
         cmocka_unit_test(test_unpack__hostile_counts_are_refused),
         cmocka_unit_test(test_json__limits_and_escapes),

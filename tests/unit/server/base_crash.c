@@ -1,11 +1,13 @@
 /* Every way in which a process can die, inside and outside of a log entry. */
 
 #include "base/crash.h"
+#include "base/memory.h"
 
 #include "base/assert.h"
 #include "tests/lib/test.h"
 
 #include <signal.h>
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +21,12 @@ static volatile bool is_true = true;
 static void fail_check(void)
 {
     CHECK(!is_true);
+}
+
+/* The product wraps around to 8 bytes. */
+static void allocate_too_many(void)
+{
+    free(memory_alloc_array(SIZE_MAX / 8 + 2, 8));
 }
 
 static void stop(void)
@@ -58,6 +66,7 @@ static const struct way {
     const char *words;
 } ways[] = {
     {fail_check, SIGABRT, "caisson: check failed: !is_true ("},
+    {allocate_too_many, SIGABRT, "caisson: check failed: !ckd_mul("},
     {abort, SIGABRT, "caisson: fatal signal SIGABRT"},
     {write_forbidden, SIGSEGV, "caisson: fatal signal SIGSEGV"},
     {overflow, SIGSEGV, "caisson: fatal signal SIGSEGV"},
