@@ -65,7 +65,7 @@ enum error digest_parse(struct bytes text, struct digest *out)
     }
     for (i = 0; i < sizeof algorithms / sizeof algorithms[0]; i++) {
         if (bytes_equal_string(name, algorithms[i].name)) {
-            out->algorithm = (uint8_t)algorithms[i].algorithm;
+            out->algorithm = algorithms[i].algorithm;
             out->size = algorithms[i].size;
             return hex_parse(rest, out->raw, out->size) ? OK : ERROR_INVALID;
         }
@@ -79,8 +79,7 @@ enum error digest_unpack(struct bytes packed, struct digest *out)
 
     *out = (struct digest){};
     for (i = 0; i < sizeof algorithms / sizeof algorithms[0]; i++) {
-        if (packed.size == algorithms[i].size + 1u &&
-            packed.data[0] == (uint8_t)algorithms[i].algorithm) {
+        if (packed.size == algorithms[i].size + 1u && packed.data[0] == algorithms[i].algorithm) {
             out->algorithm = packed.data[0];
             out->size = algorithms[i].size;
             memcpy(out->raw, packed.data + 1, out->size);
@@ -170,7 +169,7 @@ void hasher_peek(const struct hasher *hasher, struct digest *out)
     union context copy;
 
     memcpy(&copy, hasher->context, sizeof copy);
-    *out = (struct digest){.algorithm = (uint8_t)hasher->algorithm,
+    *out = (struct digest){.algorithm = (enum digest_algorithm)hasher->algorithm,
                            .size = is_long ? SHA512_DIGEST_LENGTH : SHA256_DIGEST_LENGTH};
     CHECK((is_long ? SHA512_Final(out->raw, &copy.sha512) : SHA256_Final(out->raw, &copy.sha256)) ==
           1);

@@ -7,15 +7,15 @@
 /* Content digests as in the OCI image specification ("Digests"): algorithm ":" lower-case hex.
  * Supports sha256 and sha512; parsing is strict, so that a parsed digest is a safe file name. */
 
-enum digest_algorithm { DIGEST_SHA256 = 1, DIGEST_SHA512 = 2 };
+enum digest_algorithm : uint8_t { DIGEST_SHA256 = 1, DIGEST_SHA512 = 2 };
 
 #define DIGEST_RAW_MAX  64
 #define DIGEST_HEX_MAX  129                  /* 128 and a NUL. */
 #define DIGEST_TEXT_MAX (7 + DIGEST_HEX_MAX) /* "sha512:" before it. */
 
 struct digest {
-    uint8_t algorithm; /* enum digest_algorithm; 0: none. */
-    uint8_t size;      /* The number of bytes used in raw: 32 or 64. */
+    enum digest_algorithm algorithm; /* 0: none. */
+    uint8_t size;                    /* The number of bytes used in raw: 32 or 64. */
     uint8_t raw[DIGEST_RAW_MAX];
 };
 
@@ -37,7 +37,7 @@ void digest_of(enum digest_algorithm algorithm, struct bytes content, struct dig
 
 /* Incremental hashing. It is plain data, which may be copied, or saved in a file. */
 struct hasher {
-    enum digest_algorithm algorithm;
+    uint32_t algorithm;   /* An enum digest_algorithm, in the four bytes that saved files have. */
     uint64_t context[27]; /* Private. */
 };
 

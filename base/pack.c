@@ -242,6 +242,17 @@ uint64_t unpack_uint(struct unpacker *in)
     return take_head(in, VALUE_UINT, &head) ? head.number : 0;
 }
 
+uint8_t unpack_uint8(struct unpacker *in)
+{
+    uint64_t number = unpack_uint(in);
+
+    if (number > UINT8_MAX) {
+        in->error = ERROR_INVALID;
+        return 0;
+    }
+    return (uint8_t)number;
+}
+
 bool unpack_bool(struct unpacker *in)
 {
     struct value_head head;

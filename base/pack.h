@@ -42,6 +42,9 @@ void unpack_array_of(struct unpacker *in, size_t n);
  * past its last value fails, which ends a loop. */
 struct unpacker unpack_items(struct bytes packed);
 uint64_t unpack_uint(struct unpacker *in);
+/* For an enum whose type is uint8_t. A larger number is an error, where a cast would make it
+ * another valid value. */
+uint8_t unpack_uint8(struct unpacker *in);
 bool unpack_bool(struct unpacker *in);
 /* If the next value is nil, skip it and return true; otherwise read nothing. */
 bool unpack_nil(struct unpacker *in);

@@ -293,7 +293,7 @@ struct log_progress {
 
 /* Whether a member makes progress, according to its own recent report (raft/health.h). The
  * numbers are sent to other members, so add new values only at the end. */
-enum member_health {
+enum member_health : uint8_t {
     HEALTH_UNKNOWN, /* It has not reported for some seconds, or never. */
     HEALTH_UNTOLD,  /* It reports, but is an earlier version that does not report its health. */
     HEALTH_GOOD,

@@ -13,7 +13,7 @@
 struct consensus;
 
 /* If several are stored, the first one counts. */
-enum exclusion {
+enum exclusion : uint8_t {
     EXCLUSION_NONE,
     /* A leader's log contradicts an entry that this member knows as committed. A majority has then
      * lost that entry, and this member may have the only copy. */

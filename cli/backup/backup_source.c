@@ -257,7 +257,7 @@ static enum error blob(struct source *source, const char *repository, const stru
         stream->digest = *digest;
         stream->size = size;
         if (stream->is_checked) {
-            hasher_init(&stream->hasher, (enum digest_algorithm)digest->algorithm);
+            hasher_init(&stream->hasher, digest->algorithm);
         }
         *out = &stream->stream;
     }
@@ -334,7 +334,7 @@ static enum error manifest(struct source *source, const char *repository, const 
         close_stream(&stream->stream);
     }
     if (error == OK) {
-        digest_of((enum digest_algorithm)out->digest.algorithm, buffer_view(&out->body), &found);
+        digest_of(out->digest.algorithm, buffer_view(&out->body), &found);
         if (!digest_equal(&found, &out->digest)) {
             error = fail(why, ERROR_DIGEST, "the manifest of %s:%s is damaged in the backup",
                          repository, reference);

@@ -109,7 +109,7 @@ void content_path(const struct digest *digest, char path[BACKUP_STORE_PATH_MAX])
 
     digest_format_hex(digest, hex);
     snprintf(path, BACKUP_STORE_PATH_MAX, "blobs/%s/%.2s/%s",
-             digest_algorithm_name((enum digest_algorithm)digest->algorithm), hex, hex);
+             digest_algorithm_name(digest->algorithm), hex, hex);
 }
 
 bool content_path_digest(const char *path, struct digest *out)
@@ -181,7 +181,7 @@ enum error content_check(const struct content_item *item, int fd, struct progres
     enum error error = OK;
     ssize_t n = 1;
 
-    hasher_init(&hasher, (enum digest_algorithm)item->digest.algorithm);
+    hasher_init(&hasher, item->digest.algorithm);
     while (n > 0) {
         n = read(fd, piece, PIECE_SIZE);
         if (n > 0) {

@@ -313,7 +313,7 @@ static enum error take_stream(struct creation *creation, const struct content_it
     size_t n = 1;
 
     *taken = 0;
-    hasher_init(&hasher, (enum digest_algorithm)item->digest.algorithm);
+    hasher_init(&hasher, item->digest.algorithm);
     while (error == OK && n > 0) {
         n = 0;
         error = stream->read(stream, piece, PIECE_SIZE, &n, why);

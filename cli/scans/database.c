@@ -93,7 +93,7 @@ static enum error download(const struct load *load, int file, struct reason *why
     if (error != OK) {
         return error;
     }
-    hasher_init(&hasher, (enum digest_algorithm)load->layer.algorithm);
+    hasher_init(&hasher, load->layer.algorithm);
     while (error == OK && n > 0) {
         error = reader_blob_read(blob, piece, sizeof piece, &n, why);
         if (error == OK) {

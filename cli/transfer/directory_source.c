@@ -323,7 +323,7 @@ static void blob_path(const struct directory_source *self, const struct digest *
 
     digest_format_hex(digest, hex);
     snprintf(path, PATH_MAX + 512, "%s/blobs/%s/%.2s/%s/data", self->root,
-             digest_algorithm_name((enum digest_algorithm)digest->algorithm), hex, hex);
+             digest_algorithm_name(digest->algorithm), hex, hex);
 }
 
 static enum error resolve(struct source *source, const char *repository, const char *reference,
@@ -335,8 +335,7 @@ static enum error resolve(struct source *source, const char *repository, const c
     if (digest_parse(bytes_of_string(reference), out) == OK) {
         digest_format_hex(out, hex);
         snprintf(path, sizeof path, "%s/repositories/%s/_manifests/revisions/%s/%s/link",
-                 self->root, repository,
-                 digest_algorithm_name((enum digest_algorithm)out->algorithm), hex);
+                 self->root, repository, digest_algorithm_name(out->algorithm), hex);
     } else {
         snprintf(path, sizeof path, "%s/repositories/%s/_manifests/tags/%s/current/link",
                  self->root, repository, reference);
@@ -361,7 +360,7 @@ static enum error manifest(struct source *source, const char *repository, const 
     if (error != OK) {
         return error;
     }
-    digest_of((enum digest_algorithm)asked.algorithm, buffer_view(&out->body), &out->digest);
+    digest_of(asked.algorithm, buffer_view(&out->body), &out->digest);
     return digest_equal(&asked, &out->digest)
                ? OK
                : fail(why, ERROR_CORRUPT, "%.400s is damaged: it does not match its digest", path);

@@ -188,7 +188,7 @@ enum error layout_read_manifest(const struct layout *layout, const struct digest
         error = layout_place_read(&place, out, why);
     }
     layout_place_close(&place);
-    digest_of((enum digest_algorithm)digest->algorithm, buffer_view(out), &found);
+    digest_of(digest->algorithm, buffer_view(out), &found);
     if (error == OK && !digest_equal(digest, &found)) {
         char text[DIGEST_TEXT_MAX];
 

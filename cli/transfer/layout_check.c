@@ -145,7 +145,7 @@ static enum error check_bytes(struct walk *walk, const struct digest *digest,
     uint64_t at = 0;
     size_t n = 1;
 
-    hasher_init(&hasher, (enum digest_algorithm)digest->algorithm);
+    hasher_init(&hasher, digest->algorithm);
     while (at < place->size && n > 0 && error == OK) {
         uint64_t left = place->size - at;
 

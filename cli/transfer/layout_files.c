@@ -50,8 +50,7 @@ void layout_blob_path(const struct digest *digest, char path[LAYOUT_PATH_MAX])
     char hex[DIGEST_HEX_MAX];
 
     digest_format_hex(digest, hex);
-    snprintf(path, LAYOUT_PATH_MAX, "blobs/%s/%s",
-             digest_algorithm_name((enum digest_algorithm)digest->algorithm), hex);
+    snprintf(path, LAYOUT_PATH_MAX, "blobs/%s/%s", digest_algorithm_name(digest->algorithm), hex);
 }
 
 bool layout_blob_digest(const char *path, struct digest *out)

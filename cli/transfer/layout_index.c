@@ -219,8 +219,7 @@ static void tag_for_cosign(struct layout_image *images, size_t n)
     for (size_t i = 0; i < n && n_subjects == 1; i++) {
         if (images[i].cosign != NULL && images[i].cosign[0] != '\0') {
             digest_format_hex(subject, hex);
-            snprintf(tag, sizeof tag, "%s-%s%s",
-                     digest_algorithm_name((enum digest_algorithm)subject->algorithm), hex,
+            snprintf(tag, sizeof tag, "%s-%s%s", digest_algorithm_name(subject->algorithm), hex,
                      images[i].cosign);
             free(images[i].tag);
             images[i].tag = memory_string(tag);

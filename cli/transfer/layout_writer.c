@@ -63,7 +63,7 @@ static enum error hash_file(struct layout_writer *writer, uint64_t offset, uint6
     enum error error = OK;
     size_t n = 1;
 
-    hasher_init(&hasher, (enum digest_algorithm)digest->algorithm);
+    hasher_init(&hasher, digest->algorithm);
     while (size > 0 && n > 0 && error == OK) {
         error = durable_read_at(writer->descriptor, writer->piece,
                                 size < PIECE_SIZE ? (size_t)size : PIECE_SIZE, offset, &n, why);
@@ -282,7 +282,7 @@ static enum error copy(struct layout_writer *writer, uint64_t at, uint64_t size,
     uint64_t taken = 0;
     size_t n = 1;
 
-    hasher_init(&hasher, (enum digest_algorithm)digest->algorithm);
+    hasher_init(&hasher, digest->algorithm);
     while (error == OK && n > 0 && taken <= size) {
         n = 0;
         error = stream->read(stream, writer->piece, PIECE_SIZE, &n, why);

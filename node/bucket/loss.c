@@ -292,7 +292,7 @@ static void check(struct loss *loss)
     loss->step = LOSS_CHECKING;
     loss->size = blob.size;
     loss->n_read = 0;
-    hasher_init(&loss->hasher, (enum digest_algorithm)loss->name.digest.algorithm);
+    hasher_init(&loss->hasher, loss->name.digest.algorithm);
     s3_send(bucket_s3(home->bucket), &loss->request,
             &(struct s3_ask){.operation = S3_GET, .key = key, .is_urgent = true}, &events);
 }

@@ -257,7 +257,7 @@ static void read_whole(struct survey *survey)
 {
     static const struct s3_events events = {.piece = whole_piece_cb, .done = whole_done_cb};
 
-    hasher_init(&survey->hasher, (enum digest_algorithm)survey->name.digest.algorithm);
+    hasher_init(&survey->hasher, survey->name.digest.algorithm);
     survey->n_read = 0;
     get(survey, survey->key, 0, 0, &events);
 }

@@ -40,7 +40,7 @@ static void folder_of(const struct saving *saving, enum digest_algorithm algorit
 /* Returns ERROR_NOT_FOUND if the node does not have the content. */
 static enum error put_file(struct saving *saving, const struct digest *digest, uint64_t size)
 {
-    enum digest_algorithm algorithm = (enum digest_algorithm)digest->algorithm;
+    enum digest_algorithm algorithm = digest->algorithm;
     char hex[DIGEST_HEX_MAX], shard[BLOB_PATH_MAX], folder[PATH_MAX], source[PATH_MAX];
     char target[PATH_MAX + DIGEST_HEX_MAX];
     struct buffer small;

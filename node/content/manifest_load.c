@@ -119,8 +119,7 @@ static void fetch_done(struct peer_request *request, enum error error, const str
     struct digest digest;
 
     if (error == OK && peer_status(request) == 200 && buffer_status(&load->content) == OK) {
-        digest_of((enum digest_algorithm)load->digest.algorithm, buffer_view(&load->content),
-                  &digest);
+        digest_of(load->digest.algorithm, buffer_view(&load->content), &digest);
         if (digest_equal(&digest, &load->digest)) {
             load_over(load, OK);
             return;

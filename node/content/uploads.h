@@ -64,7 +64,7 @@ struct uploads_options {
 
 /*   OPEN --copies are durable--> STORED --the log has it--> FINISHED
  *     `--a write fails, a quota refuses, or it is canceled--> SPENT */
-enum session_state {
+enum session_state : uint8_t {
     SESSION_OPEN, /* Receives data. */
     /* The content is durable here under its digest, but is not in the log yet, because an
      * attempt to finish the upload failed. */
@@ -205,7 +205,7 @@ void session_cancel(struct uploads *uploads, struct bytes uuid, struct bytes act
                     uv_loop_t *loop);
 
 /* What a node knows about a client's upload. Members send these numbers to each other. */
-enum upload_presence {
+enum upload_presence : uint8_t {
     UPLOAD_UNKNOWN = 0,
     /* It is not here, but it has received bytes or has ended, so it must not begin again. */
     UPLOAD_USED = 1,

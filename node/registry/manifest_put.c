@@ -438,8 +438,8 @@ static bool check_digest(struct push *push)
         exchange_fail_as(exchange, 400, "DIGEST_INVALID", NULL, "?digest= is not a digest");
         return false;
     }
-    digest_of(wanted.algorithm == 0 ? DIGEST_SHA256 : (enum digest_algorithm)wanted.algorithm,
-              push->content, &push->digest);
+    digest_of(wanted.algorithm == 0 ? DIGEST_SHA256 : wanted.algorithm, push->content,
+              &push->digest);
     if (wanted.algorithm != 0 && !digest_equal(&wanted, &push->digest)) {
         push_fail(push, ERROR_DIGEST, NULL);
         return false;

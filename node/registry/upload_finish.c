@@ -200,7 +200,7 @@ static bool goes_in_log(struct upload_request *request)
                                    &request->digest, content.size)) {
         return false;
     }
-    digest_of((enum digest_algorithm)request->digest.algorithm, content, &actual);
+    digest_of(request->digest.algorithm, content, &actual);
     return digest_equal(&actual, &request->digest);
 }
 

@@ -418,7 +418,7 @@ static enum upload_need need_of_write(const struct exchange *exchange)
     if (!exchange_query(exchange, "digest", 0, &text) || digest_parse(text, &digest) != OK) {
         return UPLOAD_NEEDS_NOTHING;
     }
-    digest_of((enum digest_algorithm)digest.algorithm, BYTES_LITERAL(""), &empty);
+    digest_of(digest.algorithm, BYTES_LITERAL(""), &empty);
     return digest_equal(&digest, &empty) ? UPLOAD_NEEDS_NOTHING : UPLOAD_NEEDS_BYTES;
 }
 

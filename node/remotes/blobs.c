@@ -232,7 +232,7 @@ static void answer_empty(struct exchange *exchange, const struct digest *digest)
 {
     struct digest empty;
 
-    digest_of((enum digest_algorithm)digest->algorithm, BYTES_NONE, &empty);
+    digest_of(digest->algorithm, BYTES_NONE, &empty);
     if (digest_equal(&empty, digest)) {
         blob_answer_headers(exchange, digest);
         exchange_answer(exchange, 200, "application/octet-stream", BYTES_NONE);

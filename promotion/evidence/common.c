@@ -123,7 +123,7 @@ enum error evidence_fetch(const struct evidence_source *source, const struct dig
     if (error != OK) {
         return error;
     }
-    digest_of((enum digest_algorithm)digest->algorithm, buffer_view(out), &actual);
+    digest_of(digest->algorithm, buffer_view(out), &actual);
     if (!digest_equal(&actual, digest)) {
         return evidence_refuse(refusal, "BLOB_DAMAGED", "the bytes of %s do not fit its digest",
                                text);

@@ -119,8 +119,7 @@ static json_t *subject_json(const struct digest *digest)
     char hex[DIGEST_HEX_MAX];
 
     digest_format_hex(digest, hex);
-    return json_pack("{s:{s:s}}", "digest",
-                     digest_algorithm_name((enum digest_algorithm)digest->algorithm), hex);
+    return json_pack("{s:{s:s}}", "digest", digest_algorithm_name(digest->algorithm), hex);
 }
 
 /* NULL for none. Advisories must not take the room that the findings, in `result`, need. */

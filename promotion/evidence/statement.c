@@ -23,17 +23,15 @@ static const json_t *find_subject(const json_t *subjects, const struct digest *s
 
     json_array_foreach(subjects, i, entry)
     {
-        const json_t *hex =
-            json_object_get(json_object_get(entry, "digest"),
-                            digest_algorithm_name((enum digest_algorithm)subject->algorithm));
+        const json_t *hex = json_object_get(json_object_get(entry, "digest"),
+                                            digest_algorithm_name(subject->algorithm));
         char text[DIGEST_TEXT_MAX];
         struct digest digest;
 
         if (!json_is_string(hex) || json_string_length(hex) >= DIGEST_HEX_MAX) {
             continue;
         }
-        snprintf(text, sizeof text, "%s:%s",
-                 digest_algorithm_name((enum digest_algorithm)subject->algorithm),
+        snprintf(text, sizeof text, "%s:%s", digest_algorithm_name(subject->algorithm),
                  json_string_value(hex));
         if (digest_parse(bytes_of_string(text), &digest) == OK && digest_equal(&digest, subject)) {
             return entry;

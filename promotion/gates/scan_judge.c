@@ -35,7 +35,7 @@
 #define WARN_WAIT_MS 30000u
 
 /* In excerpts: append only. */
-enum objection { NO_OBJECTION, DENIED, TOO_LARGE, OVER_LIMIT };
+enum objection : uint8_t { NO_OBJECTION, DENIED, TOO_LARGE, OVER_LIMIT };
 
 /* The first thing that a gate refuses in a report. */
 struct judgement {

@@ -179,7 +179,7 @@ static void read_request(struct unpacker *in, struct promotion_request *out)
 {
     size_t i, n;
 
-    out->kind = (enum promotion_kind)unpack_uint(in);
+    out->kind = unpack_uint8(in);
     out->pipeline = unpack_string(in, PIPELINE_NAME_MAX);
     out->to = unpack_string(in, PIPELINE_NAME_MAX);
     out->reason = unpack_string(in, PROMOTION_TEXT_MAX);

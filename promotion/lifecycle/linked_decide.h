@@ -18,7 +18,7 @@ struct promotion_result;
 struct unpacker;
 
 /* These numbers are stored in the log. */
-enum linked_verb { LINKED_APPROVE = 0, LINKED_REJECT = 1, LINKED_CANCEL = 2 };
+enum linked_verb : uint8_t { LINKED_APPROVE = 0, LINKED_REJECT = 1, LINKED_CANCEL = 2 };
 
 /* All bytes are borrowed. */
 struct linked_decision {

@@ -474,8 +474,7 @@ static json_t *statement_of(struct catalog_txn *txn, const struct receipted_imag
     return json_pack(
         "{s:s, s:[{s:o, s:{s:s}}], s:o, s:{s:o, s:o, s:o, s:o, s:o, s:o, s:o}}", "_type",
         "https://in-toto.io/Statement/v1", "subject", "name", json_of_text(image->repository),
-        "digest", digest_algorithm_name((enum digest_algorithm)part->algorithm), hex,
-        "predicateType",
+        "digest", digest_algorithm_name(part->algorithm), hex, "predicateType",
         json_sprintf("urn:caisson:stage:v1:" BYTES_FMT ":" BYTES_FMT, BYTES_ARG(image->pipeline),
                      BYTES_ARG(image->stage)),
         "predicate", "pipeline", json_of_text(image->pipeline), "stage", json_of_text(image->stage),

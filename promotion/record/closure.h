@@ -30,7 +30,7 @@ struct catalog_txn;
  * hundred references. */
 #define CLOSURE_VISITS_MAX 10000
 
-enum closure_role {
+enum closure_role : uint8_t {
     CLOSURE_MANIFEST = 1, /* A manifest; otherwise a blob. */
     CLOSURE_CHILD = 2,    /* Named by an index. */
     CLOSURE_CONFIG = 4,

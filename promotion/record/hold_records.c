@@ -50,7 +50,7 @@ void hold_pack_scope(struct buffer *out, const struct hold *hold)
 
 void hold_unpack_scope(struct unpacker *in, struct hold *hold)
 {
-    hold->kind = (enum hold_kind)unpack_uint(in);
+    hold->kind = unpack_uint8(in);
     hold->pipeline = unpack_string(in, PIPELINE_NAME_MAX);
     hold->stage = unpack_string(in, PIPELINE_NAME_MAX);
     hold->repositories = unpack_string(in, NAME_MAX_SIZE);

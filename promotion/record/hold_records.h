@@ -22,7 +22,7 @@ struct platforms;
 struct promotion;
 struct unpacker;
 
-enum hold_kind {
+enum hold_kind : uint8_t {
     HOLD_FREEZE = 1, /* Nothing enters: a change freeze or an incident. */
     HOLD_QUARANTINE, /* A digest is bad: nothing that contains it moves. */
     HOLD_AUTOMATIC,  /* Automatic promotions wait: the stage was rolled back. */

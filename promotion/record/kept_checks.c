@@ -72,7 +72,7 @@ size_t kept_checks_load(struct catalog_txn *txn, struct bytes id, struct kept_ch
         unpack_digest(&in, &out[i].digest);
         status->context = unpack_string(&in, STATUS_CONTEXT_MAX);
         status->reporter = unpack_string(&in, ACTOR_MAX);
-        status->state = (enum status_state)unpack_uint(&in);
+        status->state = unpack_uint8(&in);
         status->url = unpack_string(&in, STATUS_URL_MAX);
         status->time_ms = unpack_uint(&in);
     }

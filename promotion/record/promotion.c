@@ -115,7 +115,7 @@ void rollback_terms_unpack(struct unpacker *in, struct rollback_terms *out)
     out->preview_index = unpack_uint(in);
     out->revision = unpack_uint(in);
     out->restores_ms = unpack_uint(in);
-    out->hold = (enum rollback_hold)unpack_uint(in);
+    out->hold = unpack_uint8(in);
     out->is_retirement = unpack_bool(in);
     out->is_chosen = n > 5 && unpack_bool(in);
 }
@@ -340,7 +340,7 @@ static void unpack_head(struct unpacker *in, struct promotion *p)
     p->requester = unpack_string(in, ACTOR_MAX);
     p->reason = unpack_string(in, PROMOTION_TEXT_MAX);
     p->key = unpack_string(in, PROMOTION_KEY_MAX);
-    p->state = (enum promotion_state)unpack_uint(in);
+    p->state = unpack_uint8(in);
     p->code = unpack_string(in, PROMOTION_TEXT_MAX);
     p->text = unpack_string(in, PROMOTION_REFUSAL_MAX);
     p->created_ms = unpack_uint(in);

@@ -55,7 +55,7 @@ struct unpacker;
     X(PROMOTION_CANCELLED, 3, "cancelled")                                                         \
     X(PROMOTION_SUPERSEDED, 4, "superseded")
 
-enum promotion_state {
+enum promotion_state : uint8_t {
 #define X(id, number, name) id = (number),
     PROMOTION_STATE_LIST(X)
 #undef X
@@ -68,7 +68,7 @@ struct promotion_tag {
 };
 
 /* The kinds of promotions; records store their names. */
-enum promotion_kind {
+enum promotion_kind : uint8_t {
     KIND_PROMOTE,
     KIND_ROLLBACK,  /* Bring back earlier images of the stage, in its own repositories. */
     KIND_SYNC,      /* Bring later attachments of images already in the stage; no tags. */
@@ -89,7 +89,7 @@ struct promotion_item {
 };
 
 /* The automatic promotions that a rollback holds. Records store these numbers. */
-enum rollback_hold {
+enum rollback_hold : uint8_t {
     ROLLBACK_HOLDS_STAGE = 0,
     ROLLBACK_HOLDS_REPOSITORY = 1,
     ROLLBACK_HOLDS_NONE = 2

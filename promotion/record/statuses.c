@@ -77,7 +77,7 @@ void status_read(struct bytes names, struct bytes value, struct status_record *o
     has_scope = unpack_array(&in) == 6;
     out->context = key_take_name(&names);
     out->reporter = has_scope ? key_take_name(&names) : names;
-    out->state = (enum status_state)unpack_uint(&in);
+    out->state = unpack_uint8(&in);
     out->url = unpack_string(&in, STATUS_URL_MAX);
     out->description = unpack_string(&in, STATUS_TEXT_MAX);
     out->time_ms = unpack_uint(&in);

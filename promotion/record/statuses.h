@@ -12,7 +12,7 @@
 struct command_id;
 struct digest;
 
-enum status_state { STATUS_PENDING = 1, STATUS_SUCCESS, STATUS_FAILURE, STATUS_ERROR };
+enum status_state : uint8_t { STATUS_PENDING = 1, STATUS_SUCCESS, STATUS_FAILURE, STATUS_ERROR };
 
 #define STATUS_CONTEXT_MAX 128
 #define STATUS_URL_MAX     1024

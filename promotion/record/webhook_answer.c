@@ -29,7 +29,7 @@ enum error webhook_find(struct catalog_txn *txn, struct bytes promotion, const c
     }
     unpack_start(&in, value);
     unpack_array_of(&in, 5);
-    out->state = (enum webhook_answer_state)unpack_uint(&in);
+    out->state = unpack_uint8(&in);
     unpack_digest(&in, &out->plan_hash);
     out->until_ms = unpack_uint(&in);
     out->round_ms = unpack_uint(&in);

@@ -9,7 +9,7 @@
 
 struct catalog_txn;
 
-enum webhook_answer_state {
+enum webhook_answer_state : uint8_t {
     WEBHOOK_APPROVED = 1,
     WEBHOOK_REJECTED,
     WEBHOOK_ASKED,  /* The system got the request and will call back. */

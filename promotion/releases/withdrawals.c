@@ -65,7 +65,7 @@ void withdrawal_read(struct bytes key, struct bytes value, struct withdrawal *ou
     key_take_digest(&key, &out->digest);
     unpack_start(&in, value);
     unpack_array_of(&in, 3);
-    out->state = (enum withdrawal_state)unpack_uint(&in);
+    out->state = unpack_uint8(&in);
     out->index = unpack_uint(&in);
     promotion = unpack_string(&in, PROMOTION_ID_SIZE);
     record_check(&in, TABLE_WITHDRAWALS);

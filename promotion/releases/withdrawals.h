@@ -13,7 +13,7 @@
 struct environment_instant;
 
 /* Records store these numbers. */
-enum withdrawal_state {
+enum withdrawal_state : uint8_t {
     WITHDRAWAL_NONE = 0,
     WITHDRAWAL_BY_ROLLBACK = 1,
     WITHDRAWAL_BY_NAME = 2, /* By `image withdraw`. */

@@ -24,7 +24,7 @@
 /* One entry. At most STORAGE_ENTRY_MAX: a longer one would stop the process. */
 #define FRAME_ENTRY_MAX (2u * 1024 * 1024)
 
-enum frame_kind {
+enum frame_kind : uint8_t {
     /* The link's own. */
     FRAME_HELLO = 1,
     FRAME_PING,

@@ -113,8 +113,7 @@ bool blob_has_size_in(const char *directory, const struct digest *digest, uint64
 
     blob_path(digest, name);
     return snprintf(path, sizeof path, "%s/blobs/%s/%s", directory,
-                    digest_algorithm_name((enum digest_algorithm)digest->algorithm),
-                    name) < (int)sizeof path &&
+                    digest_algorithm_name(digest->algorithm), name) < (int)sizeof path &&
            blob_file_has_size(path, size);
 }
 

@@ -213,7 +213,7 @@ struct unpacker;
     X(COMMAND_HISTORY_PRUNE, 173, "history.cut")                                                   \
     X(COMMAND_RETENTION_BATCH, 170, "tags.sweep")
 
-enum command_kind {
+enum command_kind : uint32_t {
 #define X(id, number, name) id = (number),
     COMMAND_LIST(X)
 #undef X

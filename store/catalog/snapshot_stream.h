@@ -1,6 +1,8 @@
 #ifndef STORE_CATALOG_SNAPSHOT_STREAM_H
 #define STORE_CATALOG_SNAPSHOT_STREAM_H
 
+#include <stdint.h>
+
 /* The catalog's snapshot as a stream, which store/catalog/machine/ writes and reads:
  * a sequence of frames, each four bytes of size (big-endian) and one msgpack array:
  *   [0, "caisson-catalog", format version, applied index]    first
@@ -17,6 +19,6 @@
  * 0.8 can neither write nor read such a frame. */
 #define SNAPSHOT_FRAME_MAX (1024u * 1024 * 1024)
 
-enum frame_kind { FRAME_HEAD, FRAME_TABLE, FRAME_RECORD, FRAME_END };
+enum frame_kind : uint8_t { FRAME_HEAD, FRAME_TABLE, FRAME_RECORD, FRAME_END };
 
 #endif

@@ -7,7 +7,7 @@
 /* The names of each stage, as store/ knows them. store/catalog/content/rules.h sets these records
  * and judges writes by them; store/catalog/config/overlaps.h keeps others out of the names. */
 
-enum write_mode {
+enum write_mode : uint8_t {
     WRITE_OPEN,
     WRITE_PROMOTION_ONLY,
     WRITE_REMOTE, /* From LEVEL_5 on; in a pipeline: a stage that a remote fills. */

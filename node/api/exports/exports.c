@@ -129,8 +129,8 @@ static json_t *subject_of(const struct api_call *call, const struct image *image
                                               BYTES_ARG(image->tag))
                                : json_sprintf(BYTES_FMT "@%s", BYTES_ARG(image->repository), text);
     return json_pack("{s:o, s:{s:s}, s:o*}", "name", name, "digest",
-                     digest_algorithm_name((enum digest_algorithm)image->digest.algorithm),
-                     strchr(text, ':') + 1, "annotations", annotations_of(call, image));
+                     digest_algorithm_name(image->digest.algorithm), strchr(text, ':') + 1,
+                     "annotations", annotations_of(call, image));
 }
 
 static json_t *statement_of(struct exchange *exchange, json_t *subjects, json_t *platforms)

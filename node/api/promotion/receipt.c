@@ -35,8 +35,7 @@ static json_t *subject_of(struct bytes name, const struct digest *digest)
 
     digest_format(digest, text);
     return json_pack("{s:o, s:{s:s}}", "name", json_of_text(name), "digest",
-                     digest_algorithm_name((enum digest_algorithm)digest->algorithm),
-                     strchr(text, ':') + 1);
+                     digest_algorithm_name(digest->algorithm), strchr(text, ':') + 1);
 }
 
 /* A statement needs a subject. A withdrawn image must not be one, because verifiers would take the

@@ -259,8 +259,7 @@ static void take_manifest(struct upstream_transfer *transfer)
         answer_refuse(transfer, ERROR_UNAVAILABLE, "sent a response that is not a manifest");
         return;
     }
-    digest_of(is_told ? (enum digest_algorithm)wanted.algorithm : DIGEST_SHA256, body,
-              &answer->digest);
+    digest_of(is_told ? wanted.algorithm : DIGEST_SHA256, body, &answer->digest);
     if (is_told && !digest_equal(&wanted, &answer->digest)) {
         reason_set(&why, "%s's manifest does not match the expected digest",
                    registry_who(transfer->registry));

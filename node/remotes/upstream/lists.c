@@ -153,7 +153,7 @@ static bool is_subject(const struct upstream_transfer *transfer)
     if (digest_parse(bytes_of_string(transfer->reference), &subject) != OK) {
         return false;
     }
-    digest_of((enum digest_algorithm)subject.algorithm, buffer_view(&transfer->body), &found);
+    digest_of(subject.algorithm, buffer_view(&transfer->body), &found);
     return digest_equal(&subject, &found);
 }
 

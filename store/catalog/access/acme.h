@@ -10,7 +10,7 @@
 struct catalog_txn;
 struct command_id;
 
-enum acme_part { ACME_ACCOUNT, ACME_CERTIFICATE };
+enum acme_part : uint8_t { ACME_ACCOUNT, ACME_CERTIFICATE };
 
 #define ACME_TEXT_MAX   ((size_t)64 * 1024)
 #define ACME_KEY_MAX    4096u

@@ -22,7 +22,7 @@ struct confirmation {
 };
 
 /* Numbers are in the log. */
-enum confirmation_event {
+enum confirmation_event : uint8_t {
     CONFIRMATION_GIVEN,    /* The person is there, with these groups. */
     CONFIRMATION_RENEWED,  /* The person is there; the issuer said nothing about groups. */
     CONFIRMATION_ASKING,   /* The token is about to be used: in doubt until the next event. */

@@ -27,13 +27,13 @@ void provider_unpack(struct bytes name, struct bytes value, struct identity_prov
     out->name = name;
     unpack_start(&in, value);
     unpack_array_of(&in, 8);
-    out->kind = (enum provider_kind)unpack_uint(&in);
+    out->kind = unpack_uint8(&in);
     out->settings = unpack_string(&in, PROVIDER_SETTINGS_SIZE);
     out->secret = unpack_bin(&in, PROVIDER_SECRET_SIZE);
     out->keys = unpack_string(&in, PROVIDER_KEYS_SIZE);
     out->revision = unpack_uint(&in);
     out->keys_ms = unpack_uint(&in);
-    out->state = (enum provider_state)unpack_uint(&in);
+    out->state = unpack_uint8(&in);
     out->silent_ms = unpack_uint(&in);
     record_check(&in, TABLE_PROVIDERS);
 }
@@ -112,7 +112,7 @@ void apply_provider_put(const struct command_context *context, struct unpacker *
 
     unpack_array_of(body, 5);
     provider.name = unpack_string(body, PROVIDER_NAME_MAX);
-    provider.kind = (enum provider_kind)unpack_uint(body);
+    provider.kind = unpack_uint8(body);
     provider.settings = unpack_string(body, PROVIDER_SETTINGS_SIZE);
     provider.secret = unpack_bin(body, PROVIDER_SECRET_SIZE);
     provider.keys = unpack_string(body, PROVIDER_KEYS_SIZE);

@@ -11,9 +11,9 @@
 
 struct command_id;
 
-enum provider_kind { PROVIDER_DIRECTORY = 1, PROVIDER_ISSUER = 2 };
+enum provider_kind : uint8_t { PROVIDER_DIRECTORY = 1, PROVIDER_ISSUER = 2 };
 
-enum provider_state {
+enum provider_state : uint8_t {
     PROVIDER_ANSWERS = 0,
     PROVIDER_SILENT = 1, /* Since identity_provider.silent_ms. */
     PROVIDER_LOST = 2    /* Silent for so long that its groups no longer count. */

@@ -11,7 +11,7 @@ struct catalog_txn;
 struct command_id;
 
 /* These numbers are in the log. */
-enum lifecycle_finding {
+enum lifecycle_finding : uint8_t {
     LIFECYCLE_NOT_ASKED,
     LIFECYCLE_UNCHECKED, /* The bucket did not show its rules. */
     LIFECYCLE_NONE,

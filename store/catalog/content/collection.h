@@ -72,7 +72,7 @@ struct drop {
 };
 
 /* Why a grace period runs. The numbers are stored. */
-enum grace_cause {
+enum grace_cause : uint8_t {
     GRACE_UNKNOWN = 0,  /* It began below LEVEL_10. A push may rely on it. */
     GRACE_PUSH = 1,     /* A client has sent the content, or was told that it exists. */
     GRACE_DELETION = 2, /* The content has lost its last use. */

@@ -36,7 +36,7 @@ struct manifest_record {
     struct bytes origin; /* The job that pushed it then, packed (store/catalog/origins.h). */
 };
 
-enum reference_kind { REFERENCE_CONFIG, REFERENCE_LAYER, REFERENCE_MANIFEST };
+enum reference_kind : uint8_t { REFERENCE_CONFIG, REFERENCE_LAYER, REFERENCE_MANIFEST };
 
 /* A descriptor in a manifest. An index's children are REFERENCE_MANIFEST if their media type is a
  * manifest's, otherwise REFERENCE_LAYER. external: a foreign layer, which need not be pushed. */

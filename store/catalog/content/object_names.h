@@ -72,7 +72,7 @@ struct blobs_count catalog_count_unused(struct catalog_txn *txn);
 #define FAULT_TEXT_MAX 120u
 
 /* These numbers are in the log. */
-enum fault_cause { FAULT_ARCHIVED, FAULT_REFUSED, FAULT_FAILING, FAULT_CAUSES };
+enum fault_cause : uint8_t { FAULT_ARCHIVED, FAULT_REFUSED, FAULT_FAILING, FAULT_CAUSES };
 
 struct object_fault {
     enum fault_cause cause;

@@ -59,7 +59,7 @@ void setting_unpack(struct bytes value, struct replication_setting *out)
     n_fields = unpack_array(&in);
     out->copies = (unsigned)unpack_uint(&in);
     out->write_quorum = (unsigned)unpack_uint(&in);
-    out->store = n_fields > 2 ? (enum content_store)unpack_uint(&in) : STORE_DISK;
+    out->store = n_fields > 2 ? unpack_uint8(&in) : STORE_DISK;
     record_check(&in, TABLE_SETTINGS);
 }
 

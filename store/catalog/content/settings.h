@@ -15,7 +15,7 @@ struct command_id;
 #define WRITE_QUORUM_DEFAULT 2u
 
 /* Where content is kept (store/catalog/bucket/objects.h). The numbers are in the log. */
-enum content_store {
+enum content_store : uint8_t {
     STORE_DISK,
     STORE_BOTH,   /* In the bucket, and with all its copies on disks. */
     STORE_BUCKET, /* Once it is in the bucket, its copies on disks are a cache. */

@@ -23,7 +23,7 @@ static bool has_digest(struct bytes content, const struct digest *digest)
 {
     struct digest actual;
 
-    digest_of((enum digest_algorithm)digest->algorithm, content, &actual);
+    digest_of(digest->algorithm, content, &actual);
     return digest_equal(&actual, digest);
 }
 

@@ -20,7 +20,7 @@ struct command_id;
 #define WEBHOOK_REGISTRY_MAX 255u
 #define WEBHOOK_PATTERNS_MAX 32u /* The most event patterns, and the most repository patterns. */
 
-enum webhook_format {
+enum webhook_format : uint8_t {
     WEBHOOK_CLOUDEVENTS,
     WEBHOOK_DOCKER_REGISTRY,
     WEBHOOK_SLACK,

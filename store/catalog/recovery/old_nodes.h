@@ -13,7 +13,7 @@
 #define OLD_NODE_SUMMARY_MAX (64u * 1024)
 
 /* These numbers are stored. */
-enum old_node_state {
+enum old_node_state : uint8_t {
     OLD_NODE_SILENT = 0,   /* It is fenced, and has sent no report so far. */
     OLD_NODE_FAILED = 1,   /* It is fenced, and could not make a report. */
     OLD_NODE_REPLACED = 2, /* A member of this cluster runs at its address, and has no report. */

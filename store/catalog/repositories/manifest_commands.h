@@ -14,7 +14,7 @@ struct command_result;
 struct reference;
 
 /* Stored in the log. */
-enum tag_condition {
+enum tag_condition : uint8_t {
     CONDITION_NONE,
     CONDITION_ABSENT, /* If-None-Match: * */
     CONDITION_MATCH   /* If-Match: expected */

@@ -25,13 +25,13 @@ struct outcome;
 #define SCANNER_KEY_MAX                 256u
 #define SCANNER_DATABASE_AGE_DEFAULT_MS (3ull * 24 * 3600 * 1000)
 
-enum scanner_tool { SCANNER_NO_TOOL, SCANNER_TRIVY, SCANNER_GRYPE, SCANNER_TOOL_N };
+enum scanner_tool : uint8_t { SCANNER_NO_TOOL, SCANNER_TRIVY, SCANNER_GRYPE, SCANNER_TOOL_N };
 
 /* "", "trivy", "grype", NULL. */
 extern const char *const scanner_tool_names[SCANNER_TOOL_N + 1];
 
 /* What workers load from the registry. In the log: append only. */
-enum scanner_load { SCANNER_LOAD_DATABASE, SCANNER_LOAD_JAVA, SCANNER_LOAD_N };
+enum scanner_load : uint8_t { SCANNER_LOAD_DATABASE, SCANNER_LOAD_JAVA, SCANNER_LOAD_N };
 
 /* Without a tool, all but the name is empty. With one, all settings but java_database are set. */
 struct scanner_record {

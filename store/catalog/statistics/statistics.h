@@ -15,7 +15,7 @@ struct command_context;
 struct command_id;
 
 /* Stored: add at the end. The subject of each, and its unit if it is no count. */
-enum statistic {
+enum statistic : uint8_t {
     STATISTIC_STORED,    /* None. Bytes of one copy; a level, where all others are sums. */
     STATISTIC_PUSHES,    /* None. */
     STATISTIC_PULLS,     /* None; but a repository in statistics.add. */

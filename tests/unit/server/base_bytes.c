@@ -156,6 +156,17 @@ static void test_pack__round_trip(void **)
     buffer_release(&out);
 }
 
+static void test_unpack_uint8__refuses_a_larger_number(void **)
+{
+    struct unpacker in;
+
+    unpack_start(&in, BYTES_LITERAL("\xcc\xff\xcd\x01\x01")); /* 255 and 257. */
+    assert_int_equal(unpack_uint8(&in), 255);
+    assert_int_equal(unpack_status(&in), OK);
+    assert_int_equal(unpack_uint8(&in), 0);
+    assert_int_equal(unpack_status(&in), ERROR_INVALID);
+}
+
 static void test_unpack__hostile_counts_are_refused(void **)
 {
     static const struct bytes hostile[] = {
@@ -382,6 +393,7 @@ int main(void)
         cmocka_unit_test(test_base64__of_a_login_is_read_loosely),
         cmocka_unit_test(test_capped_add__never_wraps_around),
         cmocka_unit_test(test_pack__round_trip),
+        cmocka_unit_test(test_unpack_uint8__refuses_a_larger_number),
         cmocka_unit_test(test_unpack__hostile_counts_are_refused),
         cmocka_unit_test(test_json__limits_and_escapes),
         cmocka_unit_test(test_json__all_that_the_rfc_allows_is_taken),
