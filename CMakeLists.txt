@@ -18,7 +18,7 @@ include(cmake/dependencies.cmake)
 # The sources of a folder, its headers by their path from the root ("store/catalog/table.h"), and what it stands on.
 function(add_library_of name)
     file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${name}/*.c)
-    list(FILTER sources EXCLUDE REGEX "/cli/program/[a-z_]*main\\.c$")
+    list(FILTER sources EXCLUDE REGEX "/(cli/program/[a-z_]*main|node/core/embedded)\\.c$")
     add_library(caisson_${name} STATIC ${sources})
     target_compile_options(caisson_${name} PUBLIC -iquote ${CMAKE_SOURCE_DIR}
         PRIVATE $<$<C_COMPILER_ID:Clang>:-Wreserved-identifier>) # Tests need names like __wrap_.
@@ -66,28 +66,20 @@ if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
     endforeach()
 endif()
 
-# The API's description is a part of the program.
-add_custom_command(OUTPUT ${CMAKE_BINARY_DIR}/openapi_yaml.c
-    COMMAND ${CMAKE_COMMAND} -DINPUT=${CMAKE_SOURCE_DIR}/docs/openapi.yaml
-            -DOUTPUT=${CMAKE_BINARY_DIR}/openapi_yaml.c -DNAME=openapi_yaml
-            -DHEADER=node/api/openapi.h -P ${CMAKE_SOURCE_DIR}/cmake/embed.cmake
-    DEPENDS docs/openapi.yaml cmake/embed.cmake VERBATIM)
-target_sources(caisson_node PRIVATE ${CMAKE_BINARY_DIR}/openapi_yaml.c)
-
-# So is the web page: one document, as it is and compressed.
+# The web page is one document. It is built into the program as it is and compressed, and so is the API's description.
 file(GLOB page CONFIGURE_DEPENDS node/serve/page/*.html node/serve/page/*.css node/serve/page/*.js)
-add_custom_command(OUTPUT ${CMAKE_BINARY_DIR}/page_html.c ${CMAKE_BINARY_DIR}/page_html_gz.c
-    COMMAND ${CMAKE_COMMAND} -DFOLDER=${CMAKE_SOURCE_DIR}/node/serve/page -DOUTPUT=${CMAKE_BINARY_DIR}/page.html
+add_custom_command(OUTPUT page.html page.html.gz
+    COMMAND ${CMAKE_COMMAND} -DFOLDER=${CMAKE_SOURCE_DIR}/node/serve/page -DOUTPUT=page.html
             -P ${CMAKE_SOURCE_DIR}/cmake/page.cmake
-    COMMAND gzip -9nkf ${CMAKE_BINARY_DIR}/page.html
-    COMMAND ${CMAKE_COMMAND} -DINPUT=${CMAKE_BINARY_DIR}/page.html
-            -DOUTPUT=${CMAKE_BINARY_DIR}/page_html.c -DNAME=page_html
-            -DHEADER=node/serve/page/document.h -P ${CMAKE_SOURCE_DIR}/cmake/embed.cmake
-    COMMAND ${CMAKE_COMMAND} -DINPUT=${CMAKE_BINARY_DIR}/page.html.gz
-            -DOUTPUT=${CMAKE_BINARY_DIR}/page_html_gz.c -DNAME=page_html_gz
-            -DHEADER=node/serve/page/document.h -P ${CMAKE_SOURCE_DIR}/cmake/embed.cmake
-    DEPENDS ${page} cmake/page.cmake cmake/embed.cmake VERBATIM)
-target_sources(caisson_node PRIVATE ${CMAKE_BINARY_DIR}/page_html.c ${CMAKE_BINARY_DIR}/page_html_gz.c)
+    COMMAND gzip -9nkf page.html
+    DEPENDS ${page} cmake/page.cmake VERBATIM)
+add_library(embedded OBJECT node/core/embedded.c ${CMAKE_BINARY_DIR}/page.html.gz)
+target_compile_options(embedded PRIVATE -iquote ${CMAKE_SOURCE_DIR}
+    --embed-dir=${CMAKE_BINARY_DIR} --embed-dir=${CMAKE_SOURCE_DIR})
+target_link_libraries(embedded PRIVATE caisson_warnings caisson_flags)
+# Debian's ccache does not know #embed, and could return an object with outdated files.
+set_target_properties(embedded PROPERTIES C_COMPILER_LAUNCHER "")
+target_sources(caisson_node PRIVATE $<TARGET_OBJECTS:embedded>)
 
 # The commit, in an object of its own that only executables for users link: a new one rebuilds nothing else.
 add_custom_target(commit BYPRODUCTS ${CMAKE_BINARY_DIR}/commit.c VERBATIM

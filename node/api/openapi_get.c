@@ -1,4 +1,5 @@
 #include "node/api/openapi.h"
+#include "node/core/embedded.h"
 
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -28,7 +29,7 @@ json_t *openapi_document(void)
 {
     json_t *document = NULL;
     struct reason why = {""};
-    enum error error = yaml_to_json(bytes_of(openapi_yaml, openapi_yaml_size), &document, &why);
+    enum error error = yaml_to_json(embedded_openapi, &document, &why);
 
     CHECK(error == OK); /* Embedded in the program, and tested. */
     return document;

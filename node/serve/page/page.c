@@ -6,10 +6,10 @@
 #include "base/error.h"
 #include "node/api/cluster/readiness.h"
 #include "node/content/blob_range.h"
+#include "node/core/embedded.h"
 #include "node/core/route.h"
 #include "node/http/exchange.h"
 #include "node/http/response.h"
-#include "node/serve/page/document.h"
 
 #include <pthread.h>
 #include <string.h>
@@ -24,7 +24,7 @@ static char etag[DIGEST_TEXT_MAX]; /* Weak: one for both encodings. */
 
 static void prepare(void)
 {
-    struct bytes page = bytes_of(page_html, page_html_size);
+    struct bytes page = embedded_page;
     struct digest digest;
 
     buffer_init(&policy, POLICY_MAX);
@@ -55,11 +55,9 @@ static void answer_page(struct exchange *exchange)
         exchange_answer(exchange, 304, NULL, BYTES_NONE);
     } else if (takes_gzip(exchange)) {
         exchange_set_header(exchange, "Content-Encoding", "gzip");
-        exchange_answer(exchange, 200, "text/html; charset=utf-8",
-                        bytes_of(page_html_gz, page_html_gz_size));
+        exchange_answer(exchange, 200, "text/html; charset=utf-8", embedded_page_gzip);
     } else {
-        exchange_answer(exchange, 200, "text/html; charset=utf-8",
-                        bytes_of(page_html, page_html_size));
+        exchange_answer(exchange, 200, "text/html; charset=utf-8", embedded_page);
     }
 }
 

@@ -1,7 +1,7 @@
 /* The web page at the root: who gets it, its policy, and what every answer forbids. */
 
 #include "base/bytes.h"
-#include "node/serve/page/document.h"
+#include "node/core/embedded.h"
 #include "node/serve/page/page.h"
 #include "tests/lib/http_answer.h"
 
@@ -47,9 +47,9 @@ static void test_policy__allows_the_page_s_own_style_and_script_only(void **)
 /* Within the limit that a slow line can take, and whole: nothing that it names is left outside. */
 static void test_document__is_one_file(void **)
 {
-    struct bytes page = bytes_of(page_html, page_html_size);
+    struct bytes page = embedded_page;
 
-    assert_in_range(page_html_gz_size, 1000, 100000);
+    assert_in_range(embedded_page_gzip.size, 1000, 100000);
     assert_true(bytes_starts_with(page, BYTES_LITERAL("<!doctype html>")));
     assert_null(memmem(page.data, page.size, "<script src", 11));
     assert_null(memmem(page.data, page.size, "rel=\"stylesheet\"", 16));
@@ -65,11 +65,11 @@ static void test_root__is_the_page_for_browsers(void **)
     assert_answer("Vary: Accept, Accept-Encoding\r\n");
     assert_int_equal(occurrences("Content-Security-Policy: "), 1);
     assert_int_equal(occurrences("Content-Encoding: "), 0);
-    assert_true(bytes_ends_with(buffer_view(&answer), bytes_of(page_html, page_html_size)));
+    assert_true(bytes_ends_with(buffer_view(&answer), embedded_page));
 
     talk(&server, "GET / HTTP/1.1\r\n" H "Accept: text/html\r\nAccept-Encoding: gzip, br\r\n\r\n");
     assert_answer("Content-Encoding: gzip\r\n");
-    assert_true(bytes_ends_with(buffer_view(&answer), bytes_of(page_html_gz, page_html_gz_size)));
+    assert_true(bytes_ends_with(buffer_view(&answer), embedded_page_gzip));
 }
 
 static void test_root__need_not_be_sent_again(void **)
