@@ -8,7 +8,7 @@ set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS ON)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
-set(CAISSON_SANITIZE "" CACHE STRING "Sanitizers to build with, as -fsanitize= takes them")
+set(CAISSON_SANITIZE "" CACHE STRING "Sanitizers to build with (clang), as -fsanitize= takes them")
 option(CAISSON_FUZZ "Build for libFuzzer (clang): the target fuzz is all of tests/fuzz" OFF)
 option(CAISSON_COVERAGE "Count the functions and lines that run (clang)" OFF)
 
@@ -50,7 +50,7 @@ if(CAISSON_SANITIZE)
     set_source_files_properties(${seldom_run} PROPERTIES COMPILE_OPTIONS -O0)
 elseif(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
     # Commands spend their time in libraries and on the network, and this shortens the build. It must apply to a whole
-    # library, because gcc 14 refuses precompiled headers of another level.
+    # library, because gcc refuses precompiled headers of another level.
     target_compile_options(caisson_cli PRIVATE -O1)
 endif()
 

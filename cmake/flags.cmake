@@ -1,4 +1,11 @@
 # Compiler flags: warnings for our own code, hardening for all of it (docs/decisions/0003-hardening.md).
+set(oldest_GNU 16)
+set(oldest_Clang 22)
+if(NOT CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL "${oldest_${CMAKE_C_COMPILER_ID}}")
+    message(FATAL_ERROR "Caisson needs GCC ${oldest_GNU} or clang ${oldest_Clang}, but ${CMAKE_C_COMPILER} is version "
+        "${CMAKE_C_COMPILER_VERSION}. scripts/setup says where to get them. Then delete ${CMAKE_BINARY_DIR}/CMakeCache.txt.")
+endif()
+
 add_library(caisson_flags INTERFACE)
 add_library(caisson_warnings INTERFACE)
 
@@ -6,6 +13,8 @@ target_compile_definitions(caisson_flags INTERFACE _GNU_SOURCE CAISSON_VERSION="
 target_compile_options(caisson_flags INTERFACE -fno-omit-frame-pointer -fstack-protector-strong
     -fstack-clash-protection -ftrivial-auto-var-init=zero
     -ffile-prefix-map=${CMAKE_SOURCE_DIR}=.)
+# An initializer also clears padding and the rest of a union, as it always does with clang.
+target_compile_options(caisson_flags INTERFACE $<$<C_COMPILER_ID:GNU>:-fzero-init-padding-bits=all>)
 # Jumps and returns can only go to their intended targets.
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
     target_compile_options(caisson_flags INTERFACE -mbranch-protection=standard)
@@ -26,29 +35,18 @@ else()
     # build a seventh slower.
     target_compile_options(caisson_flags INTERFACE -g1)
     # Our own assertions stay on; fortify needs optimisation.
-    if(CMAKE_C_COMPILER_ID STREQUAL "GNU")
-        target_compile_options(caisson_flags INTERFACE -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3)
-    else()
-        target_compile_options(caisson_flags INTERFACE -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
-    endif()
+    target_compile_options(caisson_flags INTERFACE -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3)
 endif()
 
 if(CAISSON_SANITIZE)
     # Line numbers for reports; debuggers have the debug build, with variables.
     target_compile_options(caisson_flags INTERFACE -O1 -g1 -fsanitize=${CAISSON_SANITIZE} -fno-sanitize-recover=all)
     target_link_options(caisson_flags INTERFACE -fsanitize=${CAISSON_SANITIZE})
-endif()
-
-if(CAISSON_SANITIZE MATCHES "address")
-    # gcc's __SANITIZE_ADDRESS__ is unknown to clang.
-    target_compile_definitions(caisson_flags INTERFACE CAISSON_ASAN)
     # Otherwise clang copies its runtime into each test.
-    if(CMAKE_C_COMPILER_ID STREQUAL "Clang")
-        execute_process(COMMAND ${CMAKE_C_COMPILER} --print-file-name=libclang_rt.asan-${CMAKE_SYSTEM_PROCESSOR}.so
-            OUTPUT_VARIABLE runtime OUTPUT_STRIP_TRAILING_WHITESPACE)
-        cmake_path(GET runtime PARENT_PATH runtime)
-        target_link_options(caisson_flags INTERFACE -shared-libsan -Wl,-rpath,${runtime})
-    endif()
+    execute_process(COMMAND ${CMAKE_C_COMPILER} --print-file-name=libclang_rt.asan-${CMAKE_SYSTEM_PROCESSOR}.so
+        OUTPUT_VARIABLE runtime OUTPUT_STRIP_TRAILING_WHITESPACE)
+    cmake_path(GET runtime PARENT_PATH runtime)
+    target_link_options(caisson_flags INTERFACE -shared-libsan -Wl,-rpath,${runtime})
 endif()
 
 # Compiles the given sources with counters. These are in a mapped file (%c, which needs the relocation), so they survive
@@ -75,13 +73,5 @@ endif()
 
 target_compile_options(caisson_warnings INTERFACE -Wall -Wextra -Werror -Wshadow -Wconversion
     -Wstrict-prototypes -Wmissing-prototypes -Wvla -Wformat=2 -Wimplicit-fallthrough -Wundef
-    -Wwrite-strings -Wredundant-decls -Wpointer-arith -Wcast-align -Wnull-dereference -Wno-sign-conversion)
-if(CMAKE_C_COMPILER_ID STREQUAL "GNU")
-    target_compile_options(caisson_warnings INTERFACE -Wlogical-op -Wduplicated-cond -Wno-missing-field-initializers)
-    if(CAISSON_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Debug")
-        # gcc 12 sees phantom paths through sanitizer code; the release build keeps both.
-        target_compile_options(caisson_warnings INTERFACE -Wno-null-dereference -Wno-maybe-uninitialized)
-    endif()
-else()
-    target_compile_options(caisson_warnings INTERFACE -Wno-missing-field-initializers)
-endif()
+    -Wwrite-strings -Wredundant-decls -Wpointer-arith -Wcast-align -Wnull-dereference -Wno-sign-conversion
+    -Wno-missing-field-initializers "$<$<C_COMPILER_ID:GNU>:-Wlogical-op;-Wduplicated-cond>")

@@ -152,7 +152,7 @@ endif()
 
 # With sanitizers only tests and the node are run. The rest is compiled for clang's warnings.
 if(CAISSON_SANITIZE)
-    if(CMAKE_C_COMPILER_ID STREQUAL "Clang")
+    if(CAISSON_SANITIZE MATCHES "address")
         file(GLOB files CONFIGURE_DEPENDS bench/*.c fuzz/*.c released/*.c sim/world/*.c lib/visible_close.c)
         set_source_files_properties(${files} PROPERTIES COMPILE_OPTIONS "-O0;-fno-sanitize=all")
         add_library(not_run OBJECT ${files})
@@ -193,7 +193,7 @@ endfunction()
 add_simulator(sim_world ${files})
 
 # The same with a libraft that has assertions and sanitizers, which Debian's binary lacks. The linker prefers these
-# objects to that archive. The sources come from `scripts/unpack-libraft --source`.
+# objects to that archive. The sources come from `scripts/unpack-libraft --source`. Build it with the preset clang.
 file(GLOB raft_sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/build/libraft-source/src/*.c)
 list(FILTER raft_sources EXCLUDE REGEX "/(uv[a-z_]*|fixture|compress|syscall)\\.c$")
 if(raft_sources)
@@ -201,7 +201,8 @@ if(raft_sources)
     add_library(raft_checked OBJECT EXCLUDE_FROM_ALL ${raft_sources})
     target_compile_options(raft_checked PRIVATE ${sanitizers} -UNDEBUG -D_GNU_SOURCE -fno-omit-frame-pointer -w)
     add_simulator(sim_world_checked EXCLUDE_FROM_ALL ${files})
-    target_compile_definitions(sim_world_checked PRIVATE CAISSON_ASAN) # It must tell the sanitizer of its fibers.
+    # Its own code is not instrumented, but it must tell the sanitizer of its fibers.
+    target_compile_definitions(sim_world_checked PRIVATE __SANITIZE_ADDRESS__)
     target_link_libraries(sim_world_checked PRIVATE raft_checked ${sanitizers})
 endif()
 

@@ -30,7 +30,7 @@ static struct cache_kind pipelines = {.limit = 32 * CACHE_MIB,
  * sanitizer therefore check each use. */
 static void check_unchanged(const struct pipeline *pipeline)
 {
-#ifdef CAISSON_ASAN
+#ifdef __SANITIZE_ADDRESS__
     struct buffer canonical;
     struct digest revision;
 

@@ -5,7 +5,7 @@
 
 /* The release build runs all n seeds. With the address sanitizer a seed takes several times as
  * long, and further seeds seldom enter new code, so that build runs the first third. */
-#ifdef CAISSON_ASAN
+#ifdef __SANITIZE_ADDRESS__
 #define SEEDS_OF(n) (((n) + 2u) / 3u)
 #else
 #define SEEDS_OF(n) (n)

@@ -27,7 +27,7 @@
 #define HEAL_MS      60000
 
 /* With a sanitizer each takes 30 times as long, and a fraction of them shows what it looks for. */
-#ifdef CAISSON_ASAN
+#ifdef __SANITIZE_ADDRESS__
 #define GUARDED_RUNS 300
 #define CONTROL_RUNS 200
 #else

@@ -15,7 +15,7 @@
 #include <sys/mman.h>
 #include <ucontext.h>
 
-#ifdef CAISSON_ASAN
+#ifdef __SANITIZE_ADDRESS__
 #include <sanitizer/common_interface_defs.h>
 #define SWITCH_BEGIN(save, stack, size) __sanitizer_start_switch_fiber(save, stack, size)
 #define SWITCH_END(save, stack, size)   __sanitizer_finish_switch_fiber(save, stack, size)

@@ -30,7 +30,7 @@
 #define SEEDS_PER_CHILD 25u
 #define SHARED_MEMORY   "/dev/shm"
 /* The time that a child may compute: on a busy machine it may take much longer. */
-#ifdef CAISSON_ASAN
+#ifdef __SANITIZE_ADDRESS__
 #define SECONDS_MAX 600
 #else
 #define SECONDS_MAX 60

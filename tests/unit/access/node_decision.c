@@ -239,7 +239,7 @@ static void test_decision__explanation_and_rules_agree(void **)
 
 /* To store them is most of the work, and with a sanitizer a tenth is enough: a decision that reads
  * them all would still take longer than allowed. */
-#ifdef CAISSON_ASAN
+#ifdef __SANITIZE_ADDRESS__
 #define MANY_USERS 1000u
 #else
 #define MANY_USERS 10000u

@@ -330,7 +330,7 @@ static void check_told(struct fixture *f, const struct told *told)
 
 /* With the address sanitizer a fork takes a hundred times as long, and children do the same work: a
  * part of them is enough for it. */
-#ifdef CAISSON_ASAN
+#ifdef __SANITIZE_ADDRESS__
 #define EACH(n) ((n) + 4)
 #else
 #define EACH(n) (n)
