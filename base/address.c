@@ -17,7 +17,7 @@
 #include <unistd.h>
 #include <uv.h>
 
-#define HOST_MAX 46
+constexpr int HOST_MAX = 46;
 
 enum error address_parse(const char *text, struct sockaddr_storage *out, struct reason *why)
 {

@@ -27,7 +27,7 @@
 [[noreturn, gnu::format(printf, 1, 2)]]
 void fail_stop(const char *format, ...);
 
-#define EXIT_FAIL_STOP 70
+constexpr int EXIT_FAIL_STOP = 70;
 
 #define container_of(pointer, type, member)                                                        \
     ((type *)(void *)((char *)(pointer) - offsetof(type, member)))

@@ -8,7 +8,7 @@
 
 /* A busy core gives such a thread a quarter of its time. With an even lower priority, the web UI
  * and the command line would stop responding while the node is busy. */
-#define NICENESS 5
+constexpr int NICENESS = 5;
 
 struct queue {
     struct list waiting;

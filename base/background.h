@@ -21,18 +21,18 @@
  * Writes have a second queue with the same order and with threads of its own, so that they never
  * wait for a long read. */
 
-#define BACKGROUND_THREADS 3 /* For reads, and as many for writes. */
+constexpr int BACKGROUND_THREADS = 3; /* For reads, and as many for writes. */
 /* The limits for one client, and for all visitors together. */
-#define BACKGROUND_CLIENT_THREADS  2
-#define BACKGROUND_CLIENT_JOBS     256
-#define BACKGROUND_VISITOR_THREADS 1
-#define BACKGROUND_VISITOR_JOBS    64
+constexpr int BACKGROUND_CLIENT_THREADS = 2;
+constexpr int BACKGROUND_CLIENT_JOBS = 256;
+constexpr int BACKGROUND_VISITOR_THREADS = 1;
+constexpr int BACKGROUND_VISITOR_JOBS = 64;
 /* The limit for all clients together, including running jobs. */
-#define BACKGROUND_JOBS 1024
+constexpr int BACKGROUND_JOBS = 1024;
 
 /* Any other number identifies a client. */
-#define BACKGROUND_VISITORS 0
-#define BACKGROUND_NODE     1 /* The node's own jobs, which are never refused. */
+constexpr int BACKGROUND_VISITORS = 0;
+constexpr int BACKGROUND_NODE = 1; /* The node's own jobs, which are never refused. */
 
 /* A job is embedded in its owner, which keeps it until done() is called. */
 struct background_job {
@@ -76,8 +76,8 @@ bool background_is_this_thread(void);
  * waits. Claims have a queue of their own with the same rules and limits, in which a granted claim
  * counts like a running job. A claim that exceeds the budget is granted when no other uses it. */
 
-#define BACKGROUND_MEMORY      ((size_t)160 * 1024 * 1024)
-#define BACKGROUND_SMALL_CLAIM ((size_t)2 * 1024 * 1024) /* Such claims are not in the budget. */
+constexpr size_t BACKGROUND_MEMORY = 160 * 1024 * 1024;
+constexpr size_t BACKGROUND_SMALL_CLAIM = 2 * 1024 * 1024; /* Such claims are not in the budget. */
 
 /* Queues a claim of size bytes. claim->done() is called when it is granted, and claim->run is not
  * used. Claims with the same key are granted one after the other, so that each can use what the

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PASSWORD_MAX 72
+constexpr int PASSWORD_MAX = 72;
 
 bool bcrypt_is_one(struct bytes text)
 {

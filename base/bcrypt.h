@@ -6,8 +6,8 @@
 /* Password hashes of other programs, as `htpasswd -B` writes them: "$2y$10$" and 53 characters.
  * Only for checking accounts that were imported; our own are in base/password.h. Any thread. */
 
-#define BCRYPT_SIZE     60
-#define BCRYPT_COST_MAX 14 /* About a second. */
+constexpr int BCRYPT_SIZE = 60;
+constexpr int BCRYPT_COST_MAX = 14; /* About a second. */
 
 /* Is text such a hash, with a cost of at most BCRYPT_COST_MAX? */
 bool bcrypt_is_one(struct bytes text);

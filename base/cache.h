@@ -14,8 +14,8 @@
  * A search locks only its own cache. A thread that has a cache to itself therefore meets another
  * one only while that makes room for a new entry. */
 
-#define CACHE_MIB    ((size_t)1024 * 1024)
-#define CACHE_BUDGET (64 * CACHE_MIB)
+constexpr size_t CACHE_MIB = 1024 * 1024;
+constexpr size_t CACHE_BUDGET = 64 * CACHE_MIB;
 
 struct cache;
 struct digest;

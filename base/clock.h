@@ -12,7 +12,7 @@ uint64_t clock_monotonic_ns(void);
 /* Milliseconds since 1970 of the wall clock: for stamps that people read, never for ordering. */
 uint64_t clock_wall_ms(void);
 
-#define CLOCK_TEXT_MAX 32
+constexpr int CLOCK_TEXT_MAX = 32;
 /* RFC 3339 in UTC with milliseconds: 2026-11-23T18:00:00.123Z. */
 void clock_format(uint64_t wall_ms, char text[CLOCK_TEXT_MAX]);
 

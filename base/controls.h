@@ -10,7 +10,7 @@
  * that is not part of a UTF-8 character counts as one, too. */
 
 /* The code of a byte that is not UTF-8. */
-#define CONTROL_NOT_UTF8 0xfffdu
+constexpr unsigned CONTROL_NOT_UTF8 = 0xfffd;
 
 struct control {
     size_t at, size; /* In bytes. If there is none: the size of the text, and 0. */

@@ -10,9 +10,9 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#define REPORT_SECONDS    5u
-#define FRAMES_MAX        32
-#define SIGNAL_STACK_SIZE (128u * 1024)
+constexpr unsigned REPORT_SECONDS = 5;
+constexpr int FRAMES_MAX = 32;
+constexpr unsigned SIGNAL_STACK_SIZE = 128 * 1024;
 
 static struct {
     int number;

@@ -17,7 +17,7 @@ void crash_begin_entry(uint64_t index);
 void crash_note_command(const char *name);
 void crash_end_entry(void);
 
-#define CRASH_TEXT_MAX 768
+constexpr int CRASH_TEXT_MAX = 768;
 
 /* Writes which entry the calling thread applies, and what the operator can do about it. Returns
  * false if it applies none. */

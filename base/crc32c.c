@@ -4,7 +4,7 @@
 
 #include <stdatomic.h>
 
-#define CRC32C_POLYNOMIAL 0x82f63b78u
+constexpr unsigned CRC32C_POLYNOMIAL = 0x82f63b78u;
 
 static uint32_t extend_bitwise(uint32_t crc, struct bytes bytes)
 {
@@ -35,7 +35,7 @@ static uint32_t extend_bitwise(uint32_t crc, struct bytes bytes)
 /* The instruction for this sum is slow while another thread uses the same core; multiplying is not.
  * A vector is moved past n bytes by multiplying its halves with x^(8n + 31) and x^(8n - 33) modulo
  * the polynomial, bits reversed. Four vectors at once hide the latency. */
-#define LANES_SIZE  64u
+constexpr unsigned LANES_SIZE = 64;
 #define PAST_LANES  0x9e4addf8, 0x740eef02
 #define PAST_VECTOR 0x493c7d27, 0xf20c0dfe
 
@@ -74,9 +74,9 @@ static uint64_t extend_lanes(uint32_t crc, const uint8_t *at, size_t size)
 }
 
 /* The same with vectors of 512 bits, at twice the speed. */
-#define WIDE      [[gnu::target("avx512f,vpclmulqdq")]]
-#define WIDE_SIZE 256u
-#define WIDE_MIN  4096u /* Less is not worth waking the wide units. */
+#define WIDE [[gnu::target("avx512f,vpclmulqdq")]]
+constexpr unsigned WIDE_SIZE = 256;
+constexpr unsigned WIDE_MIN = 4096; /* Less is not worth waking the wide units. */
 #define PAST_WIDE 0xb9e02b86, 0xdcb17aa4
 
 WIDE static inline __m512i moved_wide(__m512i vector, __m512i past, __m512i next)

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#define ENTRIES_MAX 64
+constexpr int ENTRIES_MAX = 64;
 
 struct entry {
     struct sockaddr_in6 address; /* An IPv4 address fills only the start. */

@@ -16,8 +16,8 @@
 struct sockaddr;
 
 /* Linux repeats a lost SYN after one second, and the answer to that should still count. */
-#define DEAD_ADDRESS_MS      1300u
-#define DEAD_ADDRESS_KEPT_MS (10u * 60 * 1000)
+constexpr unsigned DEAD_ADDRESS_MS = 1300;
+constexpr unsigned DEAD_ADDRESS_KEPT_MS = 10 * 60 * 1000;
 
 /* Records that the address did not answer in time, or that it accepted a connection. */
 void dead_address_note(const struct sockaddr *address, bool is_dead);

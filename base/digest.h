@@ -9,9 +9,9 @@
 
 enum digest_algorithm : uint8_t { DIGEST_SHA256 = 1, DIGEST_SHA512 = 2 };
 
-#define DIGEST_RAW_MAX  64
-#define DIGEST_HEX_MAX  129                  /* 128 and a NUL. */
-#define DIGEST_TEXT_MAX (7 + DIGEST_HEX_MAX) /* "sha512:" before it. */
+constexpr int DIGEST_RAW_MAX = 64;
+constexpr int DIGEST_HEX_MAX = 129;                 /* 128 and a NUL. */
+constexpr int DIGEST_TEXT_MAX = 7 + DIGEST_HEX_MAX; /* "sha512:" before it. */
 
 struct digest {
     enum digest_algorithm algorithm; /* 0: none. */

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SLOT_SIZE 32 /* A whole SHA-256, or half of a SHA-512, which is also unique. */
+constexpr int SLOT_SIZE = 32; /* A whole SHA-256, or half of a SHA-512, which is also unique. */
 
 static const uint8_t empty[SLOT_SIZE];
 

@@ -14,7 +14,7 @@
 #include <unistd.h>
 #include <uv.h>
 
-#define BLOCK_SIZE 4096
+constexpr int BLOCK_SIZE = 4096;
 
 struct target {
     char *directory;

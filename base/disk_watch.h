@@ -11,8 +11,8 @@
 
 struct disk_watch;
 
-#define DISK_WATCH_MS          1000u /* The pause between two probes. */
-#define DISK_WATCH_DIRECTORIES 5u
+constexpr unsigned DISK_WATCH_MS = 1000; /* The pause between two probes. */
+constexpr unsigned DISK_WATCH_DIRECTORIES = 5;
 
 struct disk_state {
     /* The age of the probe under way, or the time that the last two both took if that is more. */

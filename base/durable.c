@@ -21,8 +21,8 @@
 #include <unistd.h>
 
 /* Missing in linux/magic.h of some releases. */
-#define ZFS_MAGIC      0x2fc12fc1
-#define BCACHEFS_MAGIC 0xca451a4e
+constexpr int ZFS_MAGIC = 0x2fc12fc1;
+constexpr unsigned BCACHEFS_MAGIC = 0xca451a4e;
 
 enum error durable_write_at(int descriptor, struct bytes content, uint64_t offset,
                             struct reason *why)
@@ -290,7 +290,7 @@ enum error durable_sync_all(int directory, struct reason *why)
                : fail_errno(why, errno, "sync the file system");
 }
 
-#define COPY_PIECE ((size_t)1 << 20)
+constexpr size_t COPY_PIECE = 1 << 20;
 
 static enum error copy_pieces(int from, int to, struct reason *why)
 {

@@ -11,7 +11,7 @@
  * directory; never retry a failed sync on the same descriptor. */
 
 /* A disk with fewer free inodes than this counts as full. */
-#define DURABLE_FILES_KEPT 256
+constexpr int DURABLE_FILES_KEPT = 256;
 
 /* Replace or create directory/name. On failure the old content stays. */
 enum error durable_write(const char *directory, const char *name, mode_t mode, struct bytes content,

@@ -22,13 +22,13 @@
 #include <time.h>
 #include <unistd.h>
 
-#define PLAN_MAX  32
-#define SEEN_MAX  256
-#define NAME_SIZE 64
+constexpr int PLAN_MAX = 32;
+constexpr int SEEN_MAX = 256;
+constexpr int NAME_SIZE = 64;
 
 /* An ioctl of ext4 that no libc header declares: shut down without writing the journal. */
-#define EXT4_IOC_SHUTDOWN           _IOR('X', 125, uint32_t)
-#define EXT4_GOING_FLAGS_NOLOGFLUSH 2u
+#define EXT4_IOC_SHUTDOWN _IOR('X', 125, uint32_t)
+constexpr unsigned EXT4_GOING_FLAGS_NOLOGFLUSH = 2;
 
 struct planned {
     char name[NAME_SIZE], action[NAME_SIZE * 4];

@@ -22,7 +22,7 @@
  * The name of each point is appended to that file's name with ".seen", the first time that it is
  * reached. An unreadable plan is a bug in the test: the process aborts. */
 
-#define FAILPOINT_EXIT 86
+constexpr int FAILPOINT_EXIT = 86;
 
 #ifdef CAISSON_FAILPOINTS
 /* Act as planned; may not return. Any thread. */

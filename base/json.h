@@ -11,8 +11,8 @@
  * surrogate pairs become U+FFFD, integers of more than 64 bits real numbers, and numbers beyond a
  * double 1e308. A byte-order mark is skipped. */
 
-#define JSON_DEPTH_MAX  32
-#define JSON_TOKENS_MAX 100000
+constexpr int JSON_DEPTH_MAX = 32;
+constexpr int JSON_TOKENS_MAX = 100000;
 
 /* Parse text of at most limit bytes: an object or a list. Duplicate keys, depth over 32, more than
  * 100,000 tokens or bytes after the value are refused. *out is the caller's (json_decref).

@@ -7,7 +7,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#define KEY_MAX 64
+constexpr int KEY_MAX = 64;
 
 /* 0 beyond the end. */
 static uint8_t byte_at(struct bytes text, size_t i)
@@ -319,15 +319,15 @@ struct bytes json_span_text(struct bytes value, void *out, size_t size)
 
 /* What jansson 2.14 allocates for each part, in bytes, with the overhead of glibc's allocator. A
  * place includes its share of a table that has just doubled. */
-#define OBJECT_SIZE 224u
-#define LIST_SIZE   128u
-#define SCALAR_SIZE 80u /* A string; a number takes less. */
-#define MEMBER_SIZE 96u
-#define PLACE_SIZE  16u
+constexpr unsigned OBJECT_SIZE = 224;
+constexpr unsigned LIST_SIZE = 128;
+constexpr unsigned SCALAR_SIZE = 80; /* A string; a number takes less. */
+constexpr unsigned MEMBER_SIZE = 96;
+constexpr unsigned PLACE_SIZE = 16;
 /* The costliest text is {"":{"":...}}, with two values in five bytes, and [{},{}] with two in
  * three. */
-#define PER_VALUE_MAX ((OBJECT_SIZE + MEMBER_SIZE) / 2)
-#define PER_BYTE_MAX  ((OBJECT_SIZE + PLACE_SIZE) / 3)
+constexpr unsigned PER_VALUE_MAX = (OBJECT_SIZE + MEMBER_SIZE) / 2;
+constexpr unsigned PER_BYTE_MAX = (OBJECT_SIZE + PLACE_SIZE) / 3;
 
 size_t json_tree_size(struct bytes text)
 {

@@ -6,7 +6,7 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
-#define DOUBTS 256u
+constexpr unsigned DOUBTS = 256;
 
 /* Monotonic times; 0: none. Servers that share a place only cost each other a new connection. */
 static _Atomic uint64_t doubts_ms[DOUBTS];

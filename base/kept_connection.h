@@ -12,7 +12,7 @@
  *
  * A server is a host, as the user wrote it, and a port. Any thread may call the functions. */
 
-#define KEPT_CONNECTION_MS 60000u
+constexpr unsigned KEPT_CONNECTION_MS = 60000;
 
 /* Turns on the keepalives of a TCP socket. It ignores other sockets. */
 void kept_connection_watch(int fd);

@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <time.h>
 
-#define LOG_MESSAGE_MAX 2048
+constexpr int LOG_MESSAGE_MAX = 2048;
 
 static atomic_int log_least = LOG_LEVEL_INFO;
 static char log_node[64];

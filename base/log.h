@@ -30,8 +30,8 @@ void log_line(enum log_level level, const char *format, ...);
  * where the work continues. Callbacks of a loop begin without one (base/pool.h,
  * node/core/control/control.c, node/core/peers/request.c and node/http/connection.c do all this).
  * Commands carry it in the log (store/catalog/command.h). */
-#define LOG_ORIGIN_MAX     64
-#define LOG_ADDRESS_MAX    45
+constexpr int LOG_ORIGIN_MAX = 64;
+constexpr int LOG_ADDRESS_MAX = 45;
 #define LOG_ADDRESS_HEADER "X-Caisson-Client"  /* In requests between members. */
 #define LOG_ACCOUNT_HEADER "X-Caisson-Account" /* Likewise. */
 struct log_origin {

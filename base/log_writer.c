@@ -18,7 +18,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define FLUSH_MS 1000u
+constexpr unsigned FLUSH_MS = 1000;
 
 struct line {
     struct line *next;

@@ -13,8 +13,8 @@
  * caught up: lines queue up to LOG_WRITER_QUEUE_MAX bytes, and further ones are dropped and
  * counted. The first line after a gap says how many are missing. */
 
-#define LOG_WRITER_PATIENCE_MS 100u
-#define LOG_WRITER_QUEUE_MAX   (1024u * 1024)
+constexpr unsigned LOG_WRITER_PATIENCE_MS = 100;
+constexpr unsigned LOG_WRITER_QUEUE_MAX = 1024 * 1024;
 
 /* Both from the thread that owns the process. The stop waits for at most a second, and leaves a
  * blocked thread behind. */

@@ -3,7 +3,7 @@
 #include <stddef.h>
 #include <string.h>
 
-#define LONGEST 40 /* Longer names are not compared. */
+constexpr int LONGEST = 40; /* Longer names are not compared. */
 
 static char plain(char c)
 {

@@ -25,7 +25,7 @@ void pack_bin(struct buffer *out, struct bytes bytes);
 /* Like pack_bin(), in the packed form of base/digest.h; nil for a digest with algorithm 0. */
 void pack_digest(struct buffer *out, const struct digest *digest);
 
-#define UNPACK_DEPTH_MAX 16
+constexpr int UNPACK_DEPTH_MAX = 16;
 
 struct unpacker {
     /* Private. */

@@ -9,9 +9,9 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#define PAGE_SIZE_MIN 4096u
-#define PROBE_MAX     (1024u * 1024)
-#define READ_SIZE     (128u * 1024)
+constexpr unsigned PAGE_SIZE_MIN = 4096;
+constexpr unsigned PROBE_MAX = 1024 * 1024;
+constexpr unsigned READ_SIZE = 128 * 1024;
 
 /* Never reads the mapping, so neither a short file nor a read error can raise SIGBUS. */
 static bool holds_some(int fd, uint64_t offset, size_t size)

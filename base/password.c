@@ -8,10 +8,10 @@
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 
-#define SCRYPT_N      16384
-#define SCRYPT_R      8
-#define SCRYPT_P      1
-#define SCRYPT_MEMORY (64u * 1024 * 1024)
+constexpr int SCRYPT_N = 16384;
+constexpr int SCRYPT_R = 8;
+constexpr int SCRYPT_P = 1;
+constexpr unsigned SCRYPT_MEMORY = 64 * 1024 * 1024;
 
 enum error password_hash(struct bytes password, const uint8_t salt[PASSWORD_SALT_SIZE],
                          uint8_t hash[PASSWORD_HASH_SIZE])

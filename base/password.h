@@ -7,9 +7,9 @@
 /* Password hashes: scrypt with N=2^14, r=8, p=1 (16 MiB and some 50 ms each: call it in libuv's
  * pool), and helpers for checking them. Any thread. */
 
-#define PASSWORD_SALT_SIZE 16
-#define PASSWORD_HASH_SIZE 32
-#define PASSWORD_SIZE_MAX  1024
+constexpr int PASSWORD_SALT_SIZE = 16;
+constexpr int PASSWORD_HASH_SIZE = 32;
+constexpr int PASSWORD_SIZE_MAX = 1024;
 
 /* ERROR_INVALID: empty or over PASSWORD_SIZE_MAX. */
 enum error password_hash(struct bytes password, const uint8_t salt[PASSWORD_SALT_SIZE],

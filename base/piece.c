@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 /* Usually more data follows this much at once: allocate a whole piece instead of doubling. */
-#define MUCH (16u * 1024)
+constexpr unsigned MUCH = 16 * 1024;
 
 struct item {
     struct list link;

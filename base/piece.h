@@ -10,7 +10,7 @@
  * a wake-up. Make all calls on one thread; any thread may read the bytes of a piece while it holds
  * a reference. */
 
-#define PIECE_SIZE (256u * 1024)
+constexpr unsigned PIECE_SIZE = 256 * 1024;
 
 struct piece {
     /* Private. */

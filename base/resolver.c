@@ -24,17 +24,18 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define NAMES_MAX     256
-#define NAME_MAX_SIZE 256
-#define FRESH_MS      5000u
-#define OLD_MS        30000u /* A newer answer is then worth ASKING_MS. */
-#define REFRESH_MS    20000u
-#define UNUSED_MS     (24u * 3600 * 1000) /* A name is then no longer refreshed. */
-#define AGAIN_MS      1000u               /* After a failure or a resolver_expire(). */
-#define ASKING_MS     500u
-#define FIRST_MS      60000u /* glibc waits for a dead name server once for each search domain. */
-#define PREFERRED_MS  60000u
-#define WAIT_STEP_US  2000u
+constexpr int NAMES_MAX = 256;
+constexpr int NAME_MAX_SIZE = 256;
+constexpr unsigned FRESH_MS = 5000;
+constexpr unsigned OLD_MS = 30000; /* A newer answer is then worth ASKING_MS. */
+constexpr unsigned REFRESH_MS = 20000;
+constexpr unsigned UNUSED_MS = 24 * 3600 * 1000; /* A name is then no longer refreshed. */
+constexpr unsigned AGAIN_MS = 1000;              /* After a failure or a resolver_expire(). */
+constexpr unsigned ASKING_MS = 500;
+constexpr unsigned FIRST_MS =
+    60000; /* glibc waits for a dead name server once for each search domain. */
+constexpr unsigned PREFERRED_MS = 60000;
+constexpr unsigned WAIT_STEP_US = 2000;
 
 struct name {
     char text[NAME_MAX_SIZE]; /* "": free. */

@@ -12,8 +12,8 @@
  * one, so that a node survives the failure of its name servers. Any thread may call the functions.
  */
 
-#define RESOLVED_MAX       64
-#define RESOLVER_FOUND_MAX 16
+constexpr int RESOLVED_MAX = 64;
+constexpr int RESOLVER_FOUND_MAX = 16;
 
 union ip_address {
     struct sockaddr any;

@@ -6,7 +6,7 @@
 
 struct bytes;
 
-#define SHA256_SIZE 32
+constexpr int SHA256_SIZE = 32;
 
 /* SHA-256 of the parts, concatenated. For digests, use base/digest.h. */
 void sha256_of(const struct bytes *parts, size_t n, uint8_t out[SHA256_SIZE]);

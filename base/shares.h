@@ -13,7 +13,7 @@
  * capacities are in the pool's own unit, and below 4 Gi. Any thread may call the functions, but
  * calls that overlap can together exceed a limit by their amounts. */
 
-#define SHARES_COUNTERS 256u
+constexpr unsigned SHARES_COUNTERS = 256;
 
 /* The capacity of a pool in which a single account can hold this amount. */
 #define SHARES_CAPACITY(amount) ((amount) + (amount) / 7)

@@ -4,17 +4,17 @@
 #include <string.h>
 
 /* The offset and the size of each field. */
-#define NAME     0, 100
-#define SIZE     124, 12
-#define SUM      148, 8
-#define TYPE     156
-#define LINK     157, 100
-#define MAGIC    257
-#define PREFIX   345, 155
-#define SUM_AT   148u
-#define SUM_SIZE 8u
+#define NAME 0, 100
+#define SIZE 124, 12
+#define SUM  148, 8
+constexpr int TYPE = 156;
+#define LINK 157, 100
+constexpr int MAGIC = 257;
+#define PREFIX 345, 155
+constexpr unsigned SUM_AT = 148;
+constexpr unsigned SUM_SIZE = 8;
 
-#define SIZE_MOST ((uint64_t)1 << 60)
+constexpr uint64_t SIZE_MOST = (uint64_t)1 << 60;
 
 static struct bytes field(const uint8_t *block, size_t offset, size_t size)
 {

@@ -9,8 +9,8 @@
 /* The fields of one header block of a tar archive (POSIX, "ustar Interchange Format"). Each block
  * has TAR_BLOCK bytes, which may be any bytes. */
 
-#define TAR_BLOCK          512u
-#define TAR_BLOCK_PATH_MAX 256u
+constexpr unsigned TAR_BLOCK = 512;
+constexpr unsigned TAR_BLOCK_PATH_MAX = 256;
 
 /* Is this the block of zeros that ends an archive? */
 bool tar_block_is_end(const uint8_t *block);

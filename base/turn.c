@@ -13,17 +13,17 @@
 #include <pthread.h>
 #include <time.h>
 
-#define MS UINT64_C(1000000)
+constexpr uint64_t MS = 1000000;
 
-#define LONG_NS (5 * MS)
+constexpr uint64_t LONG_NS = 5 * MS;
 /* A busy machine delays a thread that does little, so elapsed time alone has the higher limit. */
-#define STALL_CPU_NS     (250 * MS)
-#define STALL_NS         (1000 * MS)
-#define WARNING_EVERY_NS (60000 * MS)
+constexpr uint64_t STALL_CPU_NS = 250 * MS;
+constexpr uint64_t STALL_NS = 1000 * MS;
+constexpr uint64_t WARNING_EVERY_NS = 60000 * MS;
 /* Reading a thread's CPU clock is a system call, so short turns share one reading. The CPU time of
  * a long turn can be too high by about CPU_SAMPLE_NS. POLL_NS estimates the CPU time of a poll. */
-#define CPU_SAMPLE_NS (MS / 2)
-#define POLL_NS       5000
+constexpr uint64_t CPU_SAMPLE_NS = MS / 2;
+constexpr int POLL_NS = 5000;
 
 struct watch {
     struct list link;

@@ -8,10 +8,10 @@
 /* The bookkeeping for the turns of one event loop (base/turn.h). It begins as all zeros and is not
  * thread-safe. The caller provides the time, in nanoseconds of a monotonic clock. */
 
-#define TURN_BUCKETS   12
-#define TURN_SHARES    16 /* If a turn has more causes, the smallest shares are forgotten. */
-#define TURN_WINDOW_NS UINT64_C(60000000000)
-#define TURN_TEXT_MAX  160
+constexpr int TURN_BUCKETS = 12;
+constexpr int TURN_SHARES = 16; /* If a turn has more causes, the smallest shares are forgotten. */
+constexpr uint64_t TURN_WINDOW_NS = 60000000000;
+constexpr int TURN_TEXT_MAX = 160;
 
 extern const unsigned turn_buckets_ms[TURN_BUCKETS];
 

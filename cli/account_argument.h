@@ -14,7 +14,7 @@ int cli_subject_check(const struct cli_args *args);
 
 /* The name of an account, a subject or a key, encoded for a path or a query. It lasts until the end
  * of the enclosing block. */
-#define CLI_ENCODED_MAX   (3 * KEY_NAME_MAX + 1)
+constexpr unsigned CLI_ENCODED_MAX = 3 * KEY_NAME_MAX + 1;
 #define CLI_ENCODED(name) cli_encoded((char[CLI_ENCODED_MAX]){""}, name)
 const char *cli_encoded(char out[CLI_ENCODED_MAX], const char *name);
 

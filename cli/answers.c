@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PAGE 1000u
+constexpr unsigned PAGE = 1000;
 
 /* --- kinds of pages --------------------------------------------------------------------------- */
 

@@ -12,9 +12,9 @@
 #include <inttypes.h>
 #include <uv.h>
 
-#define PATH          "/api/v1/bucket"
-#define POLL_FIRST_MS 50u
-#define POLL_MAX_MS   1000u
+#define PATH "/api/v1/bucket"
+constexpr unsigned POLL_FIRST_MS = 50;
+constexpr unsigned POLL_MAX_MS = 1000;
 
 /* Replace *run with newer reports until it has finished. path: where they are. */
 static int await_end(const struct cli_client *client, const char *path, json_t **run)

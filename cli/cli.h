@@ -24,7 +24,7 @@ enum cli_exit {
 
 /* --- options ---------------------------------------------------------------------------------- */
 
-#define CLI_LIST_MAX 64
+constexpr int CLI_LIST_MAX = 64;
 
 /* Values of an option that may be given more than once. */
 struct cli_list {
@@ -68,7 +68,7 @@ struct cli_arity {
     bool shows_first; /* Append the first argument to the message. */
 };
 
-#define CLI_ANY SIZE_MAX /* As the value of most, this means no limit. */
+constexpr size_t CLI_ANY = SIZE_MAX; /* As the value of most, this means no limit. */
 /* No arguments, with the message "WHO takes no argument 'x'". */
 #define CLI_NONE(who) {.hint = who " takes no argument", .shows_first = true}
 

@@ -32,12 +32,12 @@
 #include <unistd.h>
 #include <uv.h>
 
-#define CONNECT_MS 5000
-#define TIMEOUT_MS 60000
-#define NODES_MAX  3 /* That get one request. */
+constexpr int CONNECT_MS = 5000;
+constexpr int TIMEOUT_MS = 60000;
+constexpr int NODES_MAX = 3; /* That get one request. */
 /* A read that gets 429 is sent again this often, if Retry-After asks for no longer a pause. */
-#define BUSY_TRIES   10
-#define BUSY_WAIT_MS 2000
+constexpr int BUSY_TRIES = 10;
+constexpr int BUSY_WAIT_MS = 2000;
 
 const char *cli_path(char path[CLI_URL_MAX], const char *format, ...)
 {

@@ -11,7 +11,7 @@
  * returns the whole JSON response, or reports an error in one sentence. A response that cannot
  * be parsed is an error. Paginated lists are read to their last page (cli/answers.h). */
 
-#define CLI_REPLY_MAX (16u * 1024 * 1024)
+constexpr unsigned CLI_REPLY_MAX = 16 * 1024 * 1024;
 
 struct admin_route;
 
@@ -49,7 +49,7 @@ char *cli_client_password(const struct cli_client *client);
 
 /* CLI_PATH() formats a request path into storage that is valid until the end of the enclosing
  * block. A path that does not fit is also too long for a request. */
-#define CLI_URL_MAX   8192
+constexpr int CLI_URL_MAX = 8192;
 #define CLI_PATH(...) cli_path((char[CLI_URL_MAX]){""}, __VA_ARGS__)
 [[gnu::format(printf, 2, 3)]]
 const char *cli_path(char path[CLI_URL_MAX], const char *format, ...);

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PATH_MAX_SIZE 512
+constexpr int PATH_MAX_SIZE = 512;
 
 /* Takes each value that only one side has. path: "stages[prod].gates". */
 struct visitor {

@@ -8,8 +8,8 @@
 #include <ctype.h>
 #include <string.h>
 
-#define ANY_LENGTH    (DURATION_OR_ZERO | DURATION_CENTURY)
-#define REWRITTEN_MAX 16 /* More than any command has options for durations. */
+constexpr int ANY_LENGTH = DURATION_OR_ZERO | DURATION_CENTURY;
+constexpr int REWRITTEN_MAX = 16; /* More than any command has options for durations. */
 
 bool cli_wait_is_bare(const struct cli_command *command, const char *name, const char *next)
 {

@@ -19,8 +19,8 @@
 #include <string.h>
 #include <strings.h>
 
-#define FRESH_MS    10000 /* How long the result of a check is used. */
-#define LAST_TRY_MS 250   /* For addresses for which a search has already waited. */
+constexpr int FRESH_MS = 10000;  /* How long the result of a check is used. */
+constexpr int LAST_TRY_MS = 250; /* For addresses for which a search has already waited. */
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static struct {

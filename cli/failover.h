@@ -14,7 +14,7 @@
  * process, for the client of the last cli_failover_setup(). The functions block for seconds if
  * nodes do not answer; all but the first two may be called from any thread. */
 
-#define CLI_SERVER_MAX 1024
+constexpr int CLI_SERVER_MAX = 1024;
 
 struct cli_client;
 struct own_key;

@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define POLL_US    500000
-#define TIMEOUT_MS 15000 /* A frozen node holds a follower up no longer. */
+constexpr int POLL_US = 500000;
+constexpr int TIMEOUT_MS = 15000; /* A frozen node holds a follower up no longer. */
 
 struct rounds {
     const struct cli_follow *follow;

@@ -16,8 +16,8 @@
 
 /* `caisson health`: the node's /readyz as an exit code, for the program that restarts the node. */
 
-#define TIMEOUT_MS 3000
-#define POLL_MS    500
+constexpr int TIMEOUT_MS = 3000;
+constexpr int POLL_MS = 500;
 
 static struct {
     const char *config, *server, *ca_file, *wait;

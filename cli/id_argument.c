@@ -6,8 +6,8 @@
 
 #include <string.h>
 
-#define START_MIN   4
-#define CHOICES_MAX 10
+constexpr int START_MIN = 4;
+constexpr int CHOICES_MAX = 10;
 
 static const char *id_of(const json_t *item, const char *key)
 {

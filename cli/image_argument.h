@@ -57,7 +57,7 @@ struct cli_image {
 
 /* "dev/web:1.0", or without a tag "dev/web@sha256:4f53cda18c2b", for sentences. The storage lasts
  * until the end of the enclosing block. */
-#define CLI_IMAGE_TEXT_MAX    (NAME_MAX_SIZE + TAG_MAX_SIZE + 2)
+constexpr int CLI_IMAGE_TEXT_MAX = NAME_MAX_SIZE + TAG_MAX_SIZE + 2;
 #define CLI_IMAGE_TEXT(image) cli_image_text(image, (char[CLI_IMAGE_TEXT_MAX]){""})
 const char *cli_image_text(const struct cli_image *image, char out[CLI_IMAGE_TEXT_MAX]);
 

@@ -18,9 +18,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define SECRET_MAX      12288 /* The secrets of cloud providers have several KiB. */
-#define SECRET_FILE_MAX ((size_t)4 * (SECRET_MAX + 8)) /* In UTF-32, with mark and line end. */
-#define PEM_SENT_MAX    (64u * 1024)
+constexpr int SECRET_MAX = 12288; /* The secrets of cloud providers have several KiB. */
+constexpr size_t SECRET_FILE_MAX = (size_t)4 *
+                                   (SECRET_MAX + 8); /* In UTF-32, with mark and line end. */
+constexpr unsigned PEM_SENT_MAX = 64 * 1024;
 
 /* Input of commands: files and standard input. */
 

@@ -23,8 +23,8 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-#define CONFIG_FILE_MAX  (64u * 1024)
-#define PEM_MAX          (1u << 20)
+constexpr unsigned CONFIG_FILE_MAX = 64 * 1024;
+constexpr unsigned PEM_MAX = 1 << 20;
 #define CERTIFICATE_FILE "tls.crt"
 #define KEY_FILE         "tls.key"
 

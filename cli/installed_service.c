@@ -26,12 +26,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define SERVICE    "caisson.service"
-#define POLL_US    (100 * 1000)
-#define REQUEST_MS 3000
-#define ANSWER_MAX 1024
-#define CHECK_MS   5000
-#define PEM_MAX    (1u << 20)
+#define SERVICE "caisson.service"
+constexpr int POLL_US = 100 * 1000;
+constexpr int REQUEST_MS = 3000;
+constexpr int ANSWER_MAX = 1024;
+constexpr int CHECK_MS = 5000;
+constexpr unsigned PEM_MAX = 1 << 20;
 
 /* Run systemctl VERB caisson.service, which may block. */
 static enum error run_systemctl(const char *verb, const char *option, struct reason *why)

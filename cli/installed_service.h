@@ -12,7 +12,7 @@
  * The service is also started again after a failure. Without systemd, the node must be stopped
  * already, and stays so. */
 
-#define INSTALLED_READY_MS 60000u
+constexpr unsigned INSTALLED_READY_MS = 60000;
 
 struct config;
 struct installed;

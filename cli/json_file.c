@@ -19,9 +19,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#define FILE_MAX      (4u * 1024 * 1024)
-#define LOCK_MS       10000u /* A change takes milliseconds. */
-#define LOCK_PAUSE_NS 20000000
+constexpr unsigned FILE_MAX = 4 * 1024 * 1024;
+constexpr unsigned LOCK_MS = 10000; /* A change takes milliseconds. */
+constexpr int LOCK_PAUSE_NS = 20000000;
 
 bool json_file_exists(const char *path)
 {

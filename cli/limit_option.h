@@ -10,7 +10,7 @@
  * cli_is_brief() has the first CLI_BRIEF_ROWS, so such a list must have its newest items first.
  * `limit` is the value of the option, and NULL if it is absent or the command has none. */
 
-#define CLI_BRIEF_ROWS 30
+constexpr int CLI_BRIEF_ROWS = 30;
 
 struct cli_column;
 

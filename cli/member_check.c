@@ -16,8 +16,8 @@
 #include <string.h>
 #include <strings.h>
 
-#define REQUEST_MS 3000
-#define ANSWER_MAX 4096
+constexpr int REQUEST_MS = 3000;
+constexpr int ANSWER_MAX = 4096;
 
 /* Returns the status; 0: no answer began. body: NULL if it is not wanted. */
 static long get(struct blocking *http, const struct member_question *question, const char *path,

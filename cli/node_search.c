@@ -13,9 +13,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#define SEARCH_MS      5700 /* Three dead nodes cost less than two seconds each. */
-#define PAUSE_MS       200
-#define CANDIDATES_MAX 64
+constexpr int SEARCH_MS = 5700; /* Three dead nodes cost less than two seconds each. */
+constexpr int PAUSE_MS = 200;
+constexpr int CANDIDATES_MAX = 64;
 
 struct candidate {
     const char *url;

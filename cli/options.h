@@ -17,7 +17,7 @@ struct cli_option;
 int cli_usage(const struct cli_args *args);
 
 /* All tables of options that an action takes, with NULL after the last. */
-#define CLI_TABLES_MAX 5
+constexpr int CLI_TABLES_MAX = 5;
 void cli_option_tables(const struct cli_action *action,
                        const struct cli_option *tables[CLI_TABLES_MAX]);
 /* The option of an action that "--name" or "--name=value" sets; NULL: none. */

@@ -52,7 +52,7 @@ static void own_path(char path[PATH_MAX])
 
 /* --- jobs ------------------------------------------------------------------------------------- */
 
-#define ENTRY_NAME_MAX 1024
+constexpr int ENTRY_NAME_MAX = 1024;
 
 /* A text that all steps of a CI job share, and no other job on its machine. False: this is no job
  * of a known platform. The jobs of a matrix at GitHub differ only in their runner. */

@@ -24,7 +24,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define PEM_MAX (1u << 20)
+constexpr unsigned PEM_MAX = 1 << 20;
 
 static struct {
     bool was_read;

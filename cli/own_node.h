@@ -4,7 +4,7 @@
 /* How a command reaches the node on its own machine, whose certificate names the host that other
  * machines use. The functions are for the main thread, while it prepares a client. */
 
-#define OWN_NODE_HOST_MAX 272
+constexpr int OWN_NODE_HOST_MAX = 272;
 
 struct buffer;
 struct cli_client;

@@ -5,8 +5,8 @@
 #include <stdint.h>
 #include <uv.h>
 
-#define THREADS 8
-#define IDLE    SIZE_MAX
+constexpr int THREADS = 8;
+constexpr size_t IDLE = SIZE_MAX;
 
 struct worker {
     struct parallel *parallel;

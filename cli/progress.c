@@ -8,8 +8,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#define DRAWN_NS 250000000u
-#define SAMPLES  20 /* The rate is that of so many drawings: five seconds. */
+constexpr unsigned DRAWN_NS = 250000000;
+constexpr int SAMPLES = 20; /* The rate is that of so many drawings: five seconds. */
 
 bool progress_is_shown(void)
 {

@@ -63,7 +63,7 @@ void progress_wait_end(void);
 
 /* --- for tests -------------------------------------------------------------------------------- */
 
-#define PROGRESS_TEXT_MAX 256
+constexpr int PROGRESS_TEXT_MAX = 256;
 
 /* The line. rate: bytes in a second; 0: unknown, or nothing moves. */
 void progress_format(const struct progress *progress, uint64_t rate, char text[PROGRESS_TEXT_MAX]);

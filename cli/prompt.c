@@ -7,7 +7,7 @@
 #include <termios.h>
 #include <unistd.h>
 
-#define ANSWER_MAX 1024
+constexpr int ANSWER_MAX = 1024;
 
 enum { CANCEL = 3, END = 4, ERASE_LINE = 21, DELETE = 127 };
 

@@ -3,7 +3,7 @@
 
 /* The proxy of the environment (node/core/peers/environment_proxy.h), for people. */
 
-#define CLI_PROXY_HINT_MAX 400
+constexpr int CLI_PROXY_HINT_MAX = 400;
 
 /* A hint for messages about failed requests: "; https_proxy is http://proxy:3128", or "". */
 void cli_proxy_hint(const char *url, char out[CLI_PROXY_HINT_MAX]);

@@ -7,7 +7,7 @@
 /* Sizes, times, ages and durations for people. Every command writes them with these functions, and
  * the page (node/serve/page/formats.js) writes the same. cli/table.h has them as cells. */
 
-#define QUANTITY_TEXT_MAX 56
+constexpr int QUANTITY_TEXT_MAX = 56;
 
 /* Texts in storage that lasts until the end of the enclosing block. */
 #define CLI_SIZE(bytes)   quantity_size(bytes, (char[QUANTITY_TEXT_MAX]){})

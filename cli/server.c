@@ -23,8 +23,8 @@
 #define STATE "login.json"
 
 #define DEFAULT_SERVER "http://127.0.0.1:5000"
-#define SERVER_MAX     1024
-#define PROBE_MS       5000
+constexpr int SERVER_MAX = 1024;
+constexpr int PROBE_MS = 5000;
 
 /* The caller releases it. NULL: there is none, or it cannot be read, which was reported. */
 static json_t *read_state(void)

@@ -14,8 +14,8 @@
 #include <unistd.h>
 
 #define PACKAGE_ACCOUNT "caisson"
-#define GROUPS_MAX      256
-#define OPEN_DIRS_MAX   16
+constexpr int GROUPS_MAX = 256;
+constexpr int OPEN_DIRS_MAX = 16;
 
 static struct {
     bool is_entered;

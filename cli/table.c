@@ -18,7 +18,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define CELL_MAX 4096 /* Has room for the reason of a gate with its remedy. */
+constexpr int CELL_MAX = 4096; /* Has room for the reason of a gate with its remedy. */
 
 const char *cli_heading(const char *at_terminal, const char *in_pipe)
 {

@@ -11,7 +11,7 @@
  * and reports on stderr if it has no rows. In a pipe, and with -o wide, each row is one line with
  * all columns. -q prints the first column without its heading. */
 
-#define CLI_COLUMNS_MAX 12
+constexpr int CLI_COLUMNS_MAX = 12;
 
 struct cli_table {
     /* Private. */

@@ -7,13 +7,13 @@
 
 #include <string.h>
 
-#define GAP    2
-#define INDENT 4
+constexpr int GAP = 2;
+constexpr int INDENT = 4;
 /* No column wraps below this, so that a time or a size stays in one piece. */
-#define NARROWEST 16
-#define HEX_LONG  32
-#define HEX_SHOWN 12
-#define ELLIPSIS  "\xe2\x80\xa6"
+constexpr int NARROWEST = 16;
+constexpr int HEX_LONG = 32;
+constexpr int HEX_SHOWN = 12;
+#define ELLIPSIS "\xe2\x80\xa6"
 
 struct column {
     size_t most, least; /* With no cell wrapped; with all wrapped as far as they may be. */

@@ -12,9 +12,9 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
-#define UTF8_MAX        4
-#define DEFAULT_COLUMNS 80
-#define ERASE           "\r\x1b[K"
+constexpr int UTF8_MAX = 4;
+constexpr int DEFAULT_COLUMNS = 80;
+#define ERASE "\r\x1b[K"
 
 /* The terminal's last line. The lock is recursive, since a failed assertion prints, too. */
 static struct {

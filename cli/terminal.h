@@ -28,7 +28,7 @@ size_t terminal_columns(int fd);
 
 /* --- the status line, for cli/progress.h ------------------------------------------------------ */
 
-#define TERMINAL_STATUS_MAX 1024
+constexpr int TERMINAL_STATUS_MAX = 1024;
 
 /* Is stderr a terminal that can erase a line? */
 bool terminal_has_status(void);

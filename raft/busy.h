@@ -15,7 +15,7 @@
 struct consensus;
 
 /* A turn that takes longer sends no more signs of life, because it may be an endless loop. */
-#define BUSY_LIMIT_MS 30000u
+constexpr unsigned BUSY_LIMIT_MS = 30000;
 
 struct busy {
     uint64_t limit_ms; /* BUSY_LIMIT_MS, except in tests. */

@@ -16,16 +16,17 @@
 
 #include <raft.h>
 
-#define ENTRY_OVERHEAD 128u /* About what libraft and the allocator add to an entry, in bytes. */
-#define PART_BYTES     (256u * 1024)      /* A request takes entries until it has this size. */
-#define BACKLOG_BYTES  (1024u * 1024)     /* libraft handles a smaller backlog well. */
-#define WINDOW_BYTES   (4u * 1024 * 1024) /* Sent and not confirmed: 50 MiB/s at 80 ms. */
-#define ASK_MS         250u               /* Between two questions whether a restore has ended. */
-#define RESEND_MS      2000u
+constexpr unsigned ENTRY_OVERHEAD =
+    128; /* About what libraft and the allocator add to an entry, in bytes. */
+constexpr unsigned PART_BYTES = 256 * 1024; /* A request takes entries until it has this size. */
+constexpr unsigned BACKLOG_BYTES = 1024 * 1024;    /* libraft handles a smaller backlog well. */
+constexpr unsigned WINDOW_BYTES = 4 * 1024 * 1024; /* Sent and not confirmed: 50 MiB/s at 80 ms. */
+constexpr unsigned ASK_MS = 250; /* Between two questions whether a restore has ended. */
+constexpr unsigned RESEND_MS = 2000;
 /* The leader waits up to half an hour for the member to load the snapshot. A member that restores
  * answers nothing, so it cannot be told from one that is dead. */
-#define RESTORING_MS 1800000u
-#define FEEDING_MS   60000u
+constexpr unsigned RESTORING_MS = 1800000;
+constexpr unsigned FEEDING_MS = 60000;
 
 /* One member in one turn. */
 struct pupil {

@@ -22,7 +22,7 @@ struct consensus;
 /* The most log that a leader keeps before its newest snapshot, for all members together. Each entry
  * counts with its bookkeeping. If more is written during one transfer and restore, the member needs
  * another snapshot. */
-#define CATCH_UP_KEPT_BYTES (256u * 1024 * 1024)
+constexpr unsigned CATCH_UP_KEPT_BYTES = 256 * 1024 * 1024;
 
 enum catch_up_phase { CATCH_UP_NONE, CATCH_UP_SENDING, CATCH_UP_RESTORING, CATCH_UP_FEEDING };
 

@@ -48,17 +48,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define ELECTION_TIMEOUT_MS 600u
-#define HEARTBEAT_MS        80u
-#define SNAPSHOT_THRESHOLD  16384u
-#define SNAPSHOT_TRAILING   16384u
-#define CUT_OFF_MS          500u /* In addition to the limit of membership_is_reachable(). */
-#define ALONE_MS            10000u
-#define CATCH_UP_ROUNDS     100u
-#define CATCH_UP_ROUND_MS   5000u /* Only a member close to the end becomes a voter. */
+constexpr unsigned ELECTION_TIMEOUT_MS = 600;
+constexpr unsigned HEARTBEAT_MS = 80;
+constexpr unsigned SNAPSHOT_THRESHOLD = 16384;
+constexpr unsigned SNAPSHOT_TRAILING = 16384;
+constexpr unsigned CUT_OFF_MS = 500; /* In addition to the limit of membership_is_reachable(). */
+constexpr unsigned ALONE_MS = 10000;
+constexpr unsigned CATCH_UP_ROUNDS = 100;
+constexpr unsigned CATCH_UP_ROUND_MS = 5000; /* Only a member close to the end becomes a voter. */
 
 /* raft/catch_up.h restarts this time while there is progress. */
-#define INSTALL_SNAPSHOT_TIMEOUT_MS 120000u
+constexpr unsigned INSTALL_SNAPSHOT_TIMEOUT_MS = 120000;
 
 /* --- role and leader ------------------------------------------------------------------------- */
 

@@ -25,9 +25,9 @@ struct tls_context;
 
 /* A machine remembers the ids of at least this many recent commands. For a repeated command, it
  * returns the original result. */
-#define COMMANDS_REMEMBERED 65536u
-#define COMMAND_SIZE_MAX    (512u * 1024)
-#define RESULT_SIZE_MAX     (256u * 1024)
+constexpr unsigned COMMANDS_REMEMBERED = 65536;
+constexpr unsigned COMMAND_SIZE_MAX = 512 * 1024;
+constexpr unsigned RESULT_SIZE_MAX = 256 * 1024;
 
 /* A log entry contains the commands that were proposed in the same loop iteration. time_ms is
  * the cluster's time at the proposal (raft/log_clock.h). The machine makes it monotonic. */
@@ -237,8 +237,8 @@ void consensus_publish(struct consensus *consensus);
 
 /* --- members --------------------------------------------------------------------------------- */
 
-#define CONSENSUS_MEMBERS_MAX 16
-#define MEMBER_ADDRESS_MAX    80
+constexpr int CONSENSUS_MEMBERS_MAX = 16;
+constexpr int MEMBER_ADDRESS_MAX = 80;
 
 enum member_role { MEMBER_LEARNER, MEMBER_VOTER };
 

@@ -114,7 +114,7 @@ struct consensus {
 };
 
 /* Without a reachable majority, requests fail after waiting this long. */
-#define CUT_OFF_PATIENCE_MS 1000u
+constexpr unsigned CUT_OFF_PATIENCE_MS = 1000;
 
 /* Schedule a run of the core. */
 void core_schedule(struct consensus *consensus);

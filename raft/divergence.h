@@ -15,12 +15,12 @@ struct buffer;
 struct consensus;
 struct unpacker;
 
-#define DIVERGENCE_INTERVAL 1024u
-#define STATE_HASH_SIZE     65u /* 64 hex digits and NUL. */
+constexpr unsigned DIVERGENCE_INTERVAL = 1024;
+constexpr unsigned STATE_HASH_SIZE = 65; /* 64 hex digits and NUL. */
 /* The number of own points that are kept, to compare with members ahead or behind, and that are
  * sent. */
-#define STATE_POINTS_OWN  16u
-#define STATE_POINTS_TOLD 4u
+constexpr unsigned STATE_POINTS_OWN = 16;
+constexpr unsigned STATE_POINTS_TOLD = 4;
 
 struct state_point {
     uint64_t index; /* 0: none. */

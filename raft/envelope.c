@@ -7,8 +7,8 @@
 #include "raft/consensus.h"
 #include "raft/disk/little_endian.h"
 
-#define VERSION     1u
-#define HEADER_SIZE 8u
+constexpr unsigned VERSION = 1;
+constexpr unsigned HEADER_SIZE = 8;
 
 void envelope_encode(struct buffer *out, const struct envelope *envelope)
 {

@@ -13,10 +13,10 @@
  *
  * Pure functions. */
 
-#define ENVELOPE_COMMANDS_MAX 64
+constexpr int ENVELOPE_COMMANDS_MAX = 64;
 /* Commands are packed into one entry up to this size; a single command may be longer. */
-#define ENVELOPE_SIZE_AIM (256u * 1024)
-#define ENVELOPE_SIZE_MAX (COMMAND_SIZE_MAX + 1024u)
+constexpr unsigned ENVELOPE_SIZE_AIM = 256 * 1024;
+constexpr unsigned ENVELOPE_SIZE_MAX = COMMAND_SIZE_MAX + 1024u;
 
 struct envelope {
     uint64_t time_ms;

@@ -28,19 +28,19 @@
  * snapshot, [health, disk's wait, [heard id, ...], has a report, its age, troubles, [reached id,
  * ...]], age of its state, and its link_fault as member, port, error]. Later versions append to the
  * outer array; early ones end before the hashes, or any later field. */
-#define STATE_FIELDS         20u
-#define STATE_FIELDS_MIN     8u
-#define STATE_FIELDS_HASH    9u
-#define STATE_FIELDS_NOTE    10u
-#define STATE_FIELDS_LEAVING 11u
-#define STATE_FIELDS_SYNC    12u
-#define STATE_FIELDS_KEPT    13u
-#define STATE_FIELDS_SIGNS   14u
-#define STATE_FIELDS_WISH    15u
-#define STATE_FIELDS_HEALTH  16u
-#define STATE_FIELDS_CURRENT 17u
-#define HEALTH_FIELDS        7u
-#define STATE_SIZE           4096u
+constexpr unsigned STATE_FIELDS = 20;
+constexpr unsigned STATE_FIELDS_MIN = 8;
+constexpr unsigned STATE_FIELDS_HASH = 9;
+constexpr unsigned STATE_FIELDS_NOTE = 10;
+constexpr unsigned STATE_FIELDS_LEAVING = 11;
+constexpr unsigned STATE_FIELDS_SYNC = 12;
+constexpr unsigned STATE_FIELDS_KEPT = 13;
+constexpr unsigned STATE_FIELDS_SIGNS = 14;
+constexpr unsigned STATE_FIELDS_WISH = 15;
+constexpr unsigned STATE_FIELDS_HEALTH = 16;
+constexpr unsigned STATE_FIELDS_CURRENT = 17;
+constexpr unsigned HEALTH_FIELDS = 7;
+constexpr unsigned STATE_SIZE = 4096;
 
 static struct gossip_state *find(struct gossip *gossip, uint64_t id)
 {

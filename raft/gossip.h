@@ -19,9 +19,9 @@
 struct consensus;
 struct peer_message;
 
-#define GOSSIP_MS 1000u
+constexpr unsigned GOSSIP_MS = 1000;
 /* States of former members are dropped when room is needed. */
-#define GOSSIP_STATES_MAX ((size_t)2 * CONSENSUS_MEMBERS_MAX)
+constexpr size_t GOSSIP_STATES_MAX = (size_t)2 * CONSENSUS_MEMBERS_MAX;
 
 /* Whom a member reaches, and its troubles. */
 struct gossip_links {

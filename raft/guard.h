@@ -49,11 +49,11 @@
 
 struct guard_put;
 
-#define GUARD_PEERS_MAX   32
-#define GUARD_ADDRESS_MAX 96
+constexpr int GUARD_PEERS_MAX = 32;
+constexpr int GUARD_ADDRESS_MAX = 96;
 /* The most entries, and bytes of them, that may wait in memory for a full disk. */
-#define GUARD_WAITING_MAX       1024
-#define GUARD_WAITING_BYTES_MAX (64u * 1024 * 1024)
+constexpr int GUARD_WAITING_MAX = 1024;
+constexpr unsigned GUARD_WAITING_BYTES_MAX = 64 * 1024 * 1024;
 
 struct guard_counters {
     uint64_t barriers;        /* Own-term entries proposed: elections won. */

@@ -13,7 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PROBE_BYTES (256u * 1024) /* A probe ends with the entry that reaches this size. */
+constexpr unsigned PROBE_BYTES = 256 *
+                                 1024; /* A probe ends with the entry that reaches this size. */
 
 struct guard_probe {
     struct raft_io_send request;

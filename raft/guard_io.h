@@ -5,9 +5,9 @@
 #include "raft/guard.h"
 
 /* Values of raft_progress.state, which libraft's header does not name. */
-#define PROGRESS_PROBE    0
-#define PROGRESS_PIPELINE 1
-#define PROGRESS_SNAPSHOT 2
+constexpr int PROGRESS_PROBE = 0;
+constexpr int PROGRESS_PIPELINE = 1;
+constexpr int PROGRESS_SNAPSHOT = 2;
 
 /* Shared by the two halves of the guard: guard.c handles events of the inner raft_io, guard_io.c
  * the calls of libraft. Private to the guard. */

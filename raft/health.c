@@ -9,12 +9,13 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define STALL_TIMEOUTS    4u /* Election time-outs. */
-#define BEHIND_STALLS     2u
-#define HANG_STALLS       3u
-#define FASTER_TIMES      4u
-#define TICK_COUNTS_MS    500u  /* A longer gap between two ticks counts only as this. */
-#define SNAPSHOT_AGAIN_MS 5000u /* After a snapshot that did not replace the lost files. */
+constexpr unsigned STALL_TIMEOUTS = 4; /* Election time-outs. */
+constexpr unsigned BEHIND_STALLS = 2;
+constexpr unsigned HANG_STALLS = 3;
+constexpr unsigned FASTER_TIMES = 4;
+constexpr unsigned TICK_COUNTS_MS = 500; /* A longer gap between two ticks counts only as this. */
+constexpr unsigned SNAPSHOT_AGAIN_MS =
+    5000; /* After a snapshot that did not replace the lost files. */
 
 static_assert(HEALTH_STALL_MS > DISK_WATCH_MS + GOSSIP_MS, "see HEALTH_STALL_MS");
 

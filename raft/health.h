@@ -23,7 +23,7 @@ struct gossip_state;
 
 /* The least limit. It exceeds the pause between two probes plus that between two reports, so that a
  * stall of all disks shows in the others' reports before any member compares itself with them. */
-#define HEALTH_STALL_MS 2500u
+constexpr unsigned HEALTH_STALL_MS = 2500;
 
 struct health {
     enum member_health own;

@@ -22,7 +22,7 @@
 struct storage;
 struct transport;
 
-#define IO_ADDRESS_MAX 128
+constexpr int IO_ADDRESS_MAX = 128;
 
 struct io {
     struct raft_io raft_io; /* Hand this one to guard_init(). */

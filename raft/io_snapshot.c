@@ -28,7 +28,7 @@
 
 #include <stdlib.h>
 
-#define REFUSED_REST_MS 1000
+constexpr int REFUSED_REST_MS = 1000;
 
 /* --- views ----------------------------------------------------------------------------------- */
 

@@ -9,13 +9,13 @@
 #include <raft.h>
 
 /* Heartbeats between the turns of two voters: the time of an election on a slow disk. */
-#define PLACE_HEARTBEATS 3
+constexpr int PLACE_HEARTBEATS = 3;
 /* After this time without a majority or a leader, the others may have moved. */
-#define LOST_MS 5000u
+constexpr unsigned LOST_MS = 5000;
 /* How long a vote may take on the others' disks, as a multiple of the time it took here. */
-#define VOTE_TIMES 2
+constexpr int VOTE_TIMES = 2;
 /* A disk that took longer had a hang, which says nothing about the others. */
-#define VOTE_MS_MAX 10000u
+constexpr unsigned VOTE_MS_MAX = 10000;
 
 /* The number of voters before this member, without the last leader; false: it is not a voter. */
 static bool place_of(const struct consensus *consensus, unsigned *place)

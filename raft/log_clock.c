@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 /* Ignore members that have been silent for longer. */
-#define LOG_CLOCK_HEARD_MS 10000u
+constexpr unsigned LOG_CLOCK_HEARD_MS = 10000;
 
 static int compare(const void *a, const void *b)
 {

@@ -22,13 +22,14 @@
 #include "raft/pace.h"
 #include "raft/replay.h"
 
-#define SNAPSHOT_REST 8u /* Between the starts of two snapshots, in durations of the first. */
-#define SNAPSHOT_BUSY 4u /* So many times the threshold, while the log is busy. */
+constexpr unsigned SNAPSHOT_REST =
+    8; /* Between the starts of two snapshots, in durations of the first. */
+constexpr unsigned SNAPSHOT_BUSY = 4; /* So many times the threshold, while the log is busy. */
 /* libraft keeps its log in memory, so large entries must leave it sooner than their number says.
  * To limit that memory, a snapshot is also due after 16 MiB of entries, and at most 32 MiB of
  * entries before the snapshot are kept. */
-#define SNAPSHOT_DUE_BYTES (16u * 1024 * 1024)
-#define TRAILING_BYTES     (32u * 1024 * 1024)
+constexpr unsigned SNAPSHOT_DUE_BYTES = 16 * 1024 * 1024;
+constexpr unsigned TRAILING_BYTES = 32 * 1024 * 1024;
 
 /* libraft exports this function, but its header does not declare it. */
 void logSnapshot(struct raft_log *log, raft_index last_index, unsigned trailing);

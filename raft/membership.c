@@ -27,15 +27,15 @@
 #include <stdlib.h>
 
 /* A learner this close to a recent commit index may become a voter. */
-#define CAUGHT_UP_ENTRIES 64u
+constexpr unsigned CAUGHT_UP_ENTRIES = 64;
 /* Minimum time between two hand-overs for a full disk. */
-#define FULL_AGAIN_MS 10000u
+constexpr unsigned FULL_AGAIN_MS = 10000;
 /* A requested hand-over is retried for ten seconds. */
-#define HANDOVER_TIMEOUTS 16u
+constexpr unsigned HANDOVER_TIMEOUTS = 16;
 /* Writes wait for at most five seconds while a successor stores its vote. */
-#define SUCCESSOR_TIMEOUTS 8u
+constexpr unsigned SUCCESSOR_TIMEOUTS = 8;
 /* Votes are taken away after ten seconds without contact to the learners that are to get one. */
-#define ABSENT_TIMEOUTS 16u
+constexpr unsigned ABSENT_TIMEOUTS = 16;
 
 struct membership_change {
     struct raft_change request;

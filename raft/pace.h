@@ -17,9 +17,9 @@
 
 struct consensus;
 
-#define PACE_MS 8u
+constexpr unsigned PACE_MS = 8;
 /* The log is busy if so many entries come in PACE_MS, on average over a heartbeat interval. */
-#define PACE_ENTRIES 2u
+constexpr unsigned PACE_ENTRIES = 2;
 
 struct pace {
     uv_timer_t timer;

@@ -23,9 +23,9 @@
 
 /* Send a forwarded proposal again if there is no answer after this time; a repeated command id
  * gives the first result. */
-#define ANSWER_MS 2000u
+constexpr unsigned ANSWER_MS = 2000;
 /* A leader without space for its log tries to hand over before it refuses commands. */
-#define FULL_PATIENCE_MS 3000u
+constexpr unsigned FULL_PATIENCE_MS = 3000;
 
 /* A leader's entry fits the log and a frame of every member, and a frame never carries an entry at
  * which the receiver's log would stop the process. */

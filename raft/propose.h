@@ -22,15 +22,15 @@
 struct consensus;
 struct peer_message;
 
-#define PROPOSALS_ENTRIES_FEW 2u
-#define PROPOSALS_ENTRIES_MAX 64u
-#define PROPOSALS_WEIGHT_MAX  (1024u * 1024)
+constexpr unsigned PROPOSALS_ENTRIES_FEW = 2;
+constexpr unsigned PROPOSALS_ENTRIES_MAX = 64;
+constexpr unsigned PROPOSALS_WEIGHT_MAX = 1024 * 1024;
 /* Unanswered commands from peers; beyond this, peers are told to try again. */
-#define PROPOSALS_RELAYED_MAX       4096u
-#define PROPOSALS_RELAYED_BYTES_MAX (32u * 1024 * 1024)
+constexpr unsigned PROPOSALS_RELAYED_MAX = 4096;
+constexpr unsigned PROPOSALS_RELAYED_BYTES_MAX = 32 * 1024 * 1024;
 /* Unanswered commands of this process; beyond this, ERROR_BUSY before any allocation. */
-#define PROPOSALS_OWN_MAX       4096u
-#define PROPOSALS_OWN_BYTES_MAX (64u * 1024 * 1024)
+constexpr unsigned PROPOSALS_OWN_MAX = 4096;
+constexpr unsigned PROPOSALS_OWN_BYTES_MAX = 64 * 1024 * 1024;
 
 enum proposal_state { PROPOSAL_QUEUED, PROPOSAL_APPENDED, PROPOSAL_FORWARDED, PROPOSAL_DONE };
 

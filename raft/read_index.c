@@ -15,8 +15,8 @@
 #include "raft/links/transport.h"
 #include "raft/peer_message.h"
 
-#define ANSWER_MS 250u /* Ask again if there is no answer; see answer_ms(). */
-#define RETRY_MS  50u  /* The leader had no answer: pause before the next try. */
+constexpr unsigned ANSWER_MS = 250; /* Ask again if there is no answer; see answer_ms(). */
+constexpr unsigned RETRY_MS = 50;   /* The leader had no answer: pause before the next try. */
 
 void reads_init(struct reads *reads)
 {

@@ -22,7 +22,7 @@
 struct consensus;
 struct peer_message;
 
-#define READS_ASKERS_MAX 64u
+constexpr unsigned READS_ASKERS_MAX = 64;
 
 struct reads {
     /* Private. */

@@ -13,10 +13,10 @@
 #include <stdio.h>
 
 /* Shorter than a heartbeat interval, and much shorter than an election time-out. */
-#define TURN_MS 40u
+constexpr unsigned TURN_MS = 40;
 /* So few commands are applied without a noticeable delay. */
-#define BEHIND_ENTRIES 512u
-#define NOTE_MS        1000u
+constexpr unsigned BEHIND_ENTRIES = 512;
+constexpr unsigned NOTE_MS = 1000;
 
 /* A function of libraft that its header does not declare: apply up to the commit index. It is for
  * leaders and followers, and returns 0 or an error of the state machine. */

@@ -10,12 +10,12 @@
 
 struct consensus;
 
-#define SHRINK_AFTER_MS 3000u
+constexpr unsigned SHRINK_AFTER_MS = 3000;
 /* A member without a vote may be away for good. But a short cut of its link should not cost it a
  * whole snapshot, so its entries are kept for this long. */
-#define SHRINK_LEARNERS_MS 600000u
+constexpr unsigned SHRINK_LEARNERS_MS = 600000;
 /* An idle member keeps less than this after its snapshot, and about as much before it. */
-#define SHRINK_BYTES (1024u * 1024)
+constexpr unsigned SHRINK_BYTES = 1024 * 1024;
 
 struct shrink {
     /* Private. */

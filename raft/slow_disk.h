@@ -15,11 +15,13 @@
 
 struct consensus;
 
-#define SLOW_DISK_MS     300u   /* A shorter wait does not count. */
-#define SLOW_DISK_MORE   1000u  /* A wait counts once more for each such time that it lasts. */
-#define SLOW_DISK_TIMES  5u     /* This many of them... */
-#define SLOW_DISK_WITHIN 10000u /* ...within this many ms. */
-#define SLOW_DISK_LED    20000u /* A leader counts no waits before it has led for this long. */
+constexpr unsigned SLOW_DISK_MS = 300; /* A shorter wait does not count. */
+constexpr unsigned SLOW_DISK_MORE =
+    1000; /* A wait counts once more for each such time that it lasts. */
+constexpr unsigned SLOW_DISK_TIMES = 5;      /* This many of them... */
+constexpr unsigned SLOW_DISK_WITHIN = 10000; /* ...within this many ms. */
+constexpr unsigned SLOW_DISK_LED =
+    20000; /* A leader counts no waits before it has led for this long. */
 
 struct slow_disk {
     /* Private. */

@@ -10,12 +10,12 @@
 #include <inttypes.h>
 
 /* The interval grows by a second for each MB of the file, between these limits. */
-#define BYTES_PER_MS    1000u
-#define INTERVAL_MIN_MS 10000u
-#define INTERVAL_MAX_MS (8u * 60 * 1000)
+constexpr unsigned BYTES_PER_MS = 1000;
+constexpr unsigned INTERVAL_MIN_MS = 10000;
+constexpr unsigned INTERVAL_MAX_MS = 8 * 60 * 1000;
 /* Transfers may fail for hours for another reason, such as the receiver's full disk. The checks
  * that they cause are then this many of their own durations apart. */
-#define REST 100u
+constexpr unsigned REST = 100;
 
 static void verified_cb(struct storage_snapshot *request, enum error error, const char *why)
 {

@@ -25,13 +25,13 @@
 #include <stdlib.h>
 #include <sys/socket.h>
 
-#define READ_SIZE         65536
-#define USER_TIMEOUT_MS   10000
-#define KEEPALIVE_SECONDS 10
-#define REFUSE_MS         2000
-#define TLS_ANSWERS_MAX   (256u * 1024)
+constexpr int READ_SIZE = 65536;
+constexpr int USER_TIMEOUT_MS = 10000;
+constexpr int KEEPALIVE_SECONDS = 10;
+constexpr int REFUSE_MS = 2000;
+constexpr unsigned TLS_ANSWERS_MAX = 256 * 1024;
 
-#define TLS_RECORD_HANDSHAKE 0x16
+constexpr int TLS_RECORD_HANDSHAKE = 0x16;
 
 static void on_readable(uv_stream_t *tcp, ssize_t n, const uv_buf_t *buf);
 static void on_timer(uv_timer_t *timer);

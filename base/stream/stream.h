@@ -18,9 +18,9 @@ struct stream;
 struct tls_context;
 struct tls_session;
 
-#define STREAM_QUEUE_MAX (16u * 1024 * 1024)
+constexpr unsigned STREAM_QUEUE_MAX = 16 * 1024 * 1024;
 /* For accepted connections, unless the owner changes it. */
-#define STREAM_UNSENT_MAX (64u * 1024)
+constexpr unsigned STREAM_UNSENT_MAX = 64 * 1024;
 /* If a port accepts the connection, but TLS times out. Certificates are the first large packets. */
 #define STREAM_STALLED "the other side hangs, or large packets are lost (check the MTU)"
 

@@ -21,9 +21,9 @@
 #include <sys/sendfile.h>
 #include <unistd.h>
 
-#define PLAIN_PIECE   (8u * 1024)
-#define TLS_PIECE     (32u * 1024)
-#define TLS_PIECE_MAX (64u * 1024)
+constexpr unsigned PLAIN_PIECE = 8 * 1024;
+constexpr unsigned TLS_PIECE = 32 * 1024;
+constexpr unsigned TLS_PIECE_MAX = 64 * 1024;
 
 static enum error read_piece(int fd, uint64_t offset, uint8_t *data, size_t size, size_t *got,
                              struct reason *why)

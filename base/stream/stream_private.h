@@ -3,6 +3,6 @@
 
 /* Shared by base/stream*.c; no other file includes it. */
 
-#define STREAM_STEP_MAX (1024u * 1024) /* In one turn of TLS. */
+constexpr unsigned STREAM_STEP_MAX = 1024 * 1024; /* In one turn of TLS. */
 
 #endif

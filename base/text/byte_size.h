@@ -8,7 +8,7 @@
  * a number with up to two decimals of kB, MB, GB, TB (powers of 1,000) or KiB, MiB, GiB, TiB
  * (powers of 1,024). */
 
-#define BYTE_SIZE_TEXT_MAX 32
+constexpr int BYTE_SIZE_TEXT_MAX = 32;
 
 /* ERROR_INVALID with a sentence that names the accepted forms; ERROR_RANGE over most, which is the
  * limit of the caller's type and at least 1 PiB. */

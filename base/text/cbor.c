@@ -2,7 +2,7 @@
 
 #include "base/bytes.h"
 
-#define ITEMS_MAX 10000 /* The most items to skip. */
+constexpr int ITEMS_MAX = 10000; /* The most items to skip. */
 
 static struct cbor_item bad(struct cbor_reader *in)
 {

@@ -2,8 +2,8 @@
 
 #include "base/error.h"
 
-#define DIGITS_MIN 7u /* As Git abbreviates them. */
-#define DIGITS_MAX 64u
+constexpr unsigned DIGITS_MIN = 7; /* As Git abbreviates them. */
+constexpr unsigned DIGITS_MAX = 64;
 
 static bool is_separator(uint8_t c)
 {

@@ -14,7 +14,7 @@
  *
  * apply() uses them, so what they accept changes only with a feature level. */
 
-#define DOCUMENT_NAMES_MAX 64
+constexpr int DOCUMENT_NAMES_MAX = 64;
 
 /* Refuse members of object that are in neither list (each ends with NULL; others may be NULL). */
 enum error document_check_members(const json_t *object, const char *place,

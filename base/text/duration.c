@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-#define YEAR_MS (UINT64_C(365) * 24 * 3600 * 1000)
+constexpr uint64_t YEAR_MS = UINT64_C(365) * 24 * 3600 * 1000;
 
 static const struct unit {
     const char *name;
@@ -13,10 +13,10 @@ static const struct unit {
 } units[] = {{"y", YEAR_MS}, {"w", 604800000}, {"d", 86400000}, {"h", 3600000},
              {"m", 60000},   {"s", 1000},      {"ms", 1}};
 
-#define UNITS_N (sizeof units / sizeof units[0])
-#define WEEKS   1
+constexpr size_t UNITS_N = sizeof units / sizeof units[0];
+constexpr int WEEKS = 1;
 /* Texts that we write begin with days: some are replicated state, and old members read others. */
-#define DAYS 2
+constexpr int DAYS = 2;
 
 static size_t digits(struct bytes text)
 {

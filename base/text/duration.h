@@ -7,7 +7,7 @@
 /* Lengths of time, wherever people write one: "24h", "90s", "1h30m", "2w". Units w, d, h, m, s and
  * ms, each at most once, the largest first. */
 
-#define DURATION_TEXT_MAX 48
+constexpr int DURATION_TEXT_MAX = 48;
 
 /* Unless a rule says otherwise, a duration is more than zero and at most ten years. */
 enum duration_rule {

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define POINTER_MAX 256
+constexpr int POINTER_MAX = 256;
 
 static const char *const operators[] = {"==", "!=", "<",       "<=",     ">",
                                         ">=", "in", "matches", "exists", NULL};

@@ -3,7 +3,7 @@
 #include <ctype.h>
 #include <string.h>
 
-#define WORD_MAX 80
+constexpr int WORD_MAX = 80;
 
 void letters_copy(char *out, size_t size, const char *text, size_t n)
 {

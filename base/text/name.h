@@ -5,7 +5,7 @@
 
 /* Names in a pipeline document: of pipelines, stages, gates and groups. */
 
-#define PIPELINE_NAME_MAX 64
+constexpr int PIPELINE_NAME_MAX = 64;
 /* For messages: the characters that pipeline_name_is_valid() accepts. */
 #define PIPELINE_NAME_CHARACTERS "lower-case letters, digits, '-' and '_'"
 

@@ -1,7 +1,7 @@
 #ifndef BASE_TEXT_PACKAGE_URL_H
 #define BASE_TEXT_PACKAGE_URL_H
 
-#define PACKAGE_URL_MAX 200
+constexpr int PACKAGE_URL_MAX = 200;
 
 /* A package URL, decoded: "pkg:deb/debian/zlib1g@1%3A1.2.13?arch=amd64". */
 struct package_url {

@@ -3,7 +3,7 @@
 
 /* Paths and addresses in commands that the user will paste into a shell. */
 
-#define SHELL_WORD_MAX 1024 /* Bytes, including the NUL. */
+constexpr int SHELL_WORD_MAX = 1024; /* Bytes, including the NUL. */
 
 /* The result lasts until the end of the enclosing block. */
 #define SHELL_WORD(text) shell_word(text, (char[SHELL_WORD_MAX]){})

@@ -4,8 +4,8 @@
 
 #include <string.h>
 
-#define DAY_MINUTES 1440
-#define MINUTE_MS   60000
+constexpr int DAY_MINUTES = 1440;
+constexpr int MINUTE_MS = 60000;
 
 /* --- the rule --------------------------------------------------------------------------------- */
 

@@ -9,7 +9,7 @@
  * result from the rule alone. The rules of time zones change now and then, so the node that takes a
  * new policy looks the rule up (node/api/forms/zone_rules.h), and the policy stores it. */
 
-#define TIME_ZONE_RULE_MAX 100
+constexpr int TIME_ZONE_RULE_MAX = 100;
 
 /* The day-th weekday (0: Sunday) of the month's week-th week (5: the last), at this minute of the
  * local time before the change, which may be negative or over a day. */

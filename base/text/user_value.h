@@ -14,7 +14,7 @@
  * the log, which nodes of earlier versions must understand in the same way. So a value is rewritten
  * before it is sent or stored. */
 
-#define USER_VALUE_TEXT_MAX 48
+constexpr int USER_VALUE_TEXT_MAX = 48;
 
 /* Reads true, false, yes or no, in any case. ERROR_INVALID: it is none of these. */
 enum error user_bool_parse(struct bytes text, bool *value, struct reason *why);

@@ -5,9 +5,9 @@
 
 #include <string.h>
 
-#define FIRST_DIGITS_MAX 5u /* Longer numbers are dates, times and commit ids. */
-#define COMMIT_ID_MIN    7u /* As git abbreviates them. */
-#define YEAR_MIN         1970u
+constexpr unsigned FIRST_DIGITS_MAX = 5; /* Longer numbers are dates, times and commit ids. */
+constexpr unsigned COMMIT_ID_MIN = 7;    /* As git abbreviates them. */
+constexpr unsigned YEAR_MIN = 1970;
 
 static bool is_digit(uint8_t c)
 {

@@ -8,7 +8,7 @@
  * Retention rules and gates read versions in apply: a change to what a tag means here needs a
  * feature level (docs/decisions/0009-levels.md). */
 
-#define VERSION_PARTS_MAX 6
+constexpr int VERSION_PARTS_MAX = 6;
 
 /* In order. All but the last are pre-releases. */
 enum version_maturity {

@@ -7,7 +7,7 @@
  * takes at most the product of the lengths. Patterns for repository names, where '*' ends at a
  * slash, are in store/catalog/name.h and promotion/policy/repository_map.h. */
 
-#define PATTERN_MAX 128u
+constexpr unsigned PATTERN_MAX = 128;
 
 bool wildcard_matches(const char *pattern, const char *text);
 /* The same, ignoring the case of ASCII letters. */

@@ -15,8 +15,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NONCE_SIZE 12
-#define TAG_SIZE   16
+constexpr int NONCE_SIZE = 12;
+constexpr int TAG_SIZE = 16;
 
 void seal_key_make(struct bytes secret, const char *purpose, uint8_t key[SEAL_KEY_SIZE])
 {

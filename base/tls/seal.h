@@ -8,8 +8,8 @@
  * read or change them without the secret, and a text sealed for one purpose does not open for
  * another. Any thread. */
 
-#define SEAL_KEY_SIZE 32
-#define SEAL_EXTRA    28 /* Sealing makes a text longer by this. */
+constexpr int SEAL_KEY_SIZE = 32;
+constexpr int SEAL_EXTRA = 28; /* Sealing makes a text longer by this. */
 
 /* The secret is not empty. */
 void seal_key_make(struct bytes secret, const char *purpose, uint8_t key[SEAL_KEY_SIZE]);

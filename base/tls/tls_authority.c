@@ -19,10 +19,10 @@
 #include <openssl/x509v3.h>
 #include <stdio.h>
 
-#define CA_DAYS           3653L
-#define NODE_DAYS         1827L
-#define BACKDATED_SECONDS 3600L /* Nodes' clocks differ. */
-#define SERIAL_SIZE       16
+constexpr long CA_DAYS = 3653;
+constexpr long NODE_DAYS = 1827;
+constexpr long BACKDATED_SECONDS = 3600; /* Nodes' clocks differ. */
+constexpr int SERIAL_SIZE = 16;
 
 struct extension {
     int nid;
@@ -152,8 +152,8 @@ static const struct extension ca_extensions[] = {
     {NID_subject_key_identifier, "hash"},
     {NID_authority_key_identifier, "keyid"}, /* Only in bridges. */
 };
-#define N_CA_EXTENSIONS     (sizeof ca_extensions / sizeof ca_extensions[0] - 1)
-#define N_BRIDGE_EXTENSIONS (N_CA_EXTENSIONS + 1)
+constexpr size_t N_CA_EXTENSIONS = sizeof ca_extensions / sizeof ca_extensions[0] - 1;
+constexpr size_t N_BRIDGE_EXTENSIONS = N_CA_EXTENSIONS + 1;
 
 enum error tls_make_ca(const char *cluster, struct buffer *certificate, struct buffer *key,
                        struct reason *why)

@@ -15,7 +15,7 @@
 #include <openssl/x509v3.h>
 #include <stdio.h>
 
-#define SECURITY_LEVEL 2 /* 112 bits: RSA from 2,048, SHA-2. */
+constexpr int SECURITY_LEVEL = 2; /* 112 bits: RSA from 2,048, SHA-2. */
 
 /* OpenSSL takes a certificate for other text if its first line is cut off or indented. */
 static int count_beginnings(struct bytes pem)

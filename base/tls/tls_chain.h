@@ -10,9 +10,9 @@
 
 struct x509_st;
 
-#define TLS_AUTHORITIES_MAX 16u
-#define TLS_HOSTS_MAX       (16u * 1024) /* In bytes. Further hosts are left out. */
-#define TLS_URI_MAX         511u
+constexpr unsigned TLS_AUTHORITIES_MAX = 16;
+constexpr unsigned TLS_HOSTS_MAX = 16 * 1024; /* In bytes. Further hosts are left out. */
+constexpr unsigned TLS_URI_MAX = 511;
 
 /* Are these CA certificates, and nothing else? *n: their number. ERROR_INVALID. */
 enum error tls_authorities_check(struct bytes authorities, size_t *n, struct reason *why);

@@ -9,8 +9,8 @@
 
 #include <stdatomic.h>
 
-#define DAY_SECONDS  (24L * 3600)
-#define SOON_SECONDS (30 * DAY_SECONDS)
+constexpr long DAY_SECONDS = 24 * 3600;
+constexpr long SOON_SECONDS = 30 * DAY_SECONDS;
 
 static _Atomic int64_t offset_ms; /* From the monotonic clock; 0: unknown. */
 

@@ -20,7 +20,7 @@
 
 #define CIPHERS_CLIENTS "ECDHE+AESGCM:ECDHE+CHACHA20"
 /* Intermediates between a node's certificate and a trusted CA: each replaced CA adds one. */
-#define DEPTH_MAX 8
+constexpr int DEPTH_MAX = 8;
 
 /* --- the verify step for peers --------------------------------------------------------------- */
 

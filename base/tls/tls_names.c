@@ -14,9 +14,9 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
-#define URI_SCHEME     "caisson://"
-#define URI_NODE       "/node/"
-#define PEM_SIZE_MAX   (256u * 1024)
+#define URI_SCHEME "caisson://"
+#define URI_NODE   "/node/"
+constexpr unsigned PEM_SIZE_MAX = 256 * 1024;
 #define REASON_NO_TLS  "the other side does not speak TLS here"
 #define REASON_REFUSED "the other side refused our certificate"
 

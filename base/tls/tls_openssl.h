@@ -12,7 +12,7 @@
 
 /* Shared by base/tls_*.c; no other file includes it, except a test of changing keys. */
 
-#define TLS_CLUSTER_MAX 32
+constexpr int TLS_CLUSTER_MAX = 32;
 /* The cipher suites for TLS 1.3, the fastest first. */
 #define CIPHERS_TLS13 "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256"
 

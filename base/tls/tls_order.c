@@ -14,9 +14,9 @@
 #include <openssl/x509v3.h>
 #include <string.h>
 
-#define NAME_SIZE     256u
-#define NAMES_MAX     8192u
-#define SIGNATURE_MAX 128u /* In DER. */
+constexpr unsigned NAME_SIZE = 256;
+constexpr unsigned NAMES_MAX = 8192;
+constexpr unsigned SIGNATURE_MAX = 128; /* In DER. */
 
 /* --- keys ------------------------------------------------------------------------------------- */
 

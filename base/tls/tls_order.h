@@ -9,8 +9,8 @@
 /* Keys, signatures and certificate requests for ACME (node/cluster/acme/). Keys are P-256, as PEM
  * texts. names: host names, separated by single spaces. Any thread. */
 
-#define TLS_COORDINATE_SIZE 32
-#define TLS_ES256_SIZE      64
+constexpr int TLS_COORDINATE_SIZE = 32;
+constexpr int TLS_ES256_SIZE = 64;
 
 enum error tls_make_key(struct buffer *key, struct reason *why);
 /* The coordinates of the public key. ERROR_INVALID: not a P-256 key. */

@@ -18,8 +18,8 @@
 #include <openssl/pem.h>
 #include <stdlib.h>
 
-#define READ_SIZE 16384 /* The content of one record. */
-#define SHOWN_MAX 32768 /* Bytes of a client's certificates. */
+constexpr int READ_SIZE = 16384; /* The content of one record. */
+constexpr int SHOWN_MAX = 32768; /* Bytes of a client's certificates. */
 
 /* --- OpenSSL's input and output -------------------------------------------------------------- */
 

@@ -8,7 +8,7 @@
 #include <openssl/evp.h>
 #include <openssl/x509v3.h>
 
-#define SIGNATURE_MAX 1024
+constexpr int SIGNATURE_MAX = 1024;
 
 enum error tls_sign_text(struct bytes ca_key, struct bytes text, struct buffer *signature,
                          struct reason *why)

@@ -22,7 +22,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PASSWORD_SIZE 16 /* Random bytes of an initial password. */
+constexpr int PASSWORD_SIZE = 16; /* Random bytes of an initial password. */
 
 static bool is_kind(const json_t *row, const char *kind)
 {

@@ -19,7 +19,7 @@
 
 /* `caisson issuer test` and `caisson directory test`: the steps of a login, one by one. */
 
-#define TOKEN_FILE_MAX ((size_t)1024 * 1024)
+constexpr size_t TOKEN_FILE_MAX = 1024 * 1024;
 
 static struct {
     const char *token_file;

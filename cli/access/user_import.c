@@ -19,7 +19,7 @@
 
 /* `caisson user import`: the users of another registry, with their passwords. */
 
-#define FILE_MOST (16u * 1024 * 1024)
+constexpr unsigned FILE_MOST = 16 * 1024 * 1024;
 
 static struct {
     const char *file;

@@ -27,12 +27,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#define PATH_MAX_SIZE 4096
-#define COLUMNS       6
-#define ENTRIES       "/api/v1/audit/entries"
-#define SUMMARY_MAX   160 /* Bytes of a change in a table. */
-#define WHOLE_MAX     640 /* So many are more than that even with short digests. */
-#define DIGITS_SHOWN  12
+constexpr int PATH_MAX_SIZE = 4096;
+constexpr int COLUMNS = 6;
+#define ENTRIES "/api/v1/audit/entries"
+constexpr int SUMMARY_MAX = 160; /* Bytes of a change in a table. */
+constexpr int WHOLE_MAX = 640;   /* So many are more than that even with short digests. */
+constexpr int DIGITS_SHOWN = 12;
 
 enum filter { ACTOR, FROM, ACTION, OBJECT, FILTERS };
 

@@ -29,8 +29,8 @@
 #define DRAFTS        "partial" /* The drafts of a directory, and its lock. */
 #define DAMAGED       "damaged"
 #define MARK_FILE     "README"
-#define BATCH_BYTES   ((uint64_t)128 << 20)
-#define BATCH_FILES   1000u
+constexpr uint64_t BATCH_BYTES = 128 << 20;
+constexpr unsigned BATCH_FILES = 1000;
 
 static const char mark[] =
     "Backups of a Caisson cluster: `caisson backup verify` checks them, `caisson backup restore`\n"

@@ -17,7 +17,7 @@
 
 struct backup_store;
 
-#define BACKUP_STORE_PATH_MAX 192
+constexpr int BACKUP_STORE_PATH_MAX = 192;
 
 /* ERROR_NOT_FOUND: the directory does not exist; ERROR_INVALID. */
 enum error backup_store_open(const char *location, struct backup_store **out, struct reason *why);

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#define SUM_SIZE 32u
+constexpr unsigned SUM_SIZE = 32;
 
 enum error blob_list_write(const struct contents *contents, int fd, struct reason *why)
 {

@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#define DIGITS_MIN 64u /* The fewest digits of a digest. */
+constexpr unsigned DIGITS_MIN = 64; /* The fewest digits of a digest. */
 
 /* True if the key's blob has no other copy, and the cluster still counts on its object; also if
  * that cannot be found out. */

@@ -10,10 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define AHEAD_MS      (UINT64_C(3600) * 1000)
-#define ID_PREFIX_MIN 8u /* Fewer digits would too often be a mistyped date. */
-#define TOLD_MAX      4u /* Clusters in one message. */
-#define INDEX_UNKNOWN UINT64_MAX
+constexpr uint64_t AHEAD_MS = 3600 * 1000;
+constexpr unsigned ID_PREFIX_MIN = 8; /* Fewer digits would too often be a mistyped date. */
+constexpr unsigned TOLD_MAX = 4;      /* Clusters in one message. */
+constexpr uint64_t INDEX_UNKNOWN = UINT64_MAX;
 
 /* A cluster that has backups in the backup store. */
 struct owner {

@@ -17,9 +17,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#define PIECE_SIZE  ((size_t)1 << 20)
-#define BATCH_FILES 64u
-#define BATCH_BYTES ((uint64_t)256 << 20) /* Batches may be copies, which need space. */
+constexpr size_t PIECE_SIZE = 1 << 20;
+constexpr unsigned BATCH_FILES = 64;
+constexpr uint64_t BATCH_BYTES = 256 << 20; /* Batches may be copies, which need space. */
 
 /* --- the list --------------------------------------------------------------------------------- */
 

@@ -42,13 +42,14 @@
 #include <unistd.h>
 #include <uv.h>
 
-#define PIECE_SIZE ((size_t)1 << 20)
-#define TOLD_MAX   10u /* Missing digests that are printed on stderr. */
-#define RATE_MIN   1000000u
+constexpr size_t PIECE_SIZE = 1 << 20;
+constexpr unsigned TOLD_MAX = 10; /* Missing digests that are printed on stderr. */
+constexpr unsigned RATE_MIN = 1000000;
 /* For content of nodes that do not answer: waits of 0.5 s, 1 s, and so on, 15 s in all. */
-#define RETRIES       5u
-#define FIRST_WAIT_MS 500u
-#define OWN_FILES     4u /* The state, the inventory, the list of blobs and the description. */
+constexpr unsigned RETRIES = 5;
+constexpr unsigned FIRST_WAIT_MS = 500;
+constexpr unsigned OWN_FILES =
+    4; /* The state, the inventory, the list of blobs and the description. */
 
 static struct {
     const char *to, *keep, *rate_text;

@@ -12,8 +12,9 @@
 #include <stdio.h>
 #include <uv.h>
 
-#define POLL_MS     100u
-#define PATIENCE_MS 60000u /* For a node to report one more of its missing files to the log. */
+constexpr unsigned POLL_MS = 100;
+constexpr unsigned PATIENCE_MS =
+    60000; /* For a node to report one more of its missing files to the log. */
 
 /* Repeat the page after last until nothing is missing in it, and move last on; "": the end. */
 static int check_page(const struct cli_client *client, const json_t *member,

@@ -14,7 +14,7 @@
 
 /* Paths are partial/copy-<time>-<random>, or partial/remove-... */
 #define DIRECTORY "partial"
-#define HOUR_MS   (UINT64_C(3600) * 1000)
+constexpr uint64_t HOUR_MS = 3600 * 1000;
 
 struct kind {
     const char *name;

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define BATCH_LISTS 8u /* Batches may be copies: 33 bytes for each digest. */
+constexpr unsigned BATCH_LISTS = 8; /* Batches may be copies: 33 bytes for each digest. */
 
 struct pruning {
     struct prune_order *order;

@@ -15,8 +15,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define ARGUMENTS_MAX 24
-#define NO_DIRECTORY  3 /* rclone's exit code for a missing directory. */
+constexpr int ARGUMENTS_MAX = 24;
+constexpr int NO_DIRECTORY = 3; /* rclone's exit code for a missing directory. */
 
 /* Takes one line, without its line end. */
 typedef void (*line_taker)(void *data, const char *line);

@@ -29,7 +29,7 @@
 #include <signal.h>
 #include <stdlib.h>
 
-#define TOLD_MAX 20u /* Digests that are printed as text. */
+constexpr unsigned TOLD_MAX = 20; /* Digests that are printed as text. */
 
 static struct {
     bool content;

@@ -17,13 +17,13 @@
 #include <sys/stat.h>
 #include <uv.h>
 
-#define TRIES_MAX     5u /* While the cluster does not answer, as in an election. */
-#define FIRST_WAIT_MS 500u
-#define ROOM_POLL_MS  1000u
+constexpr unsigned TRIES_MAX = 5; /* While the cluster does not answer, as in an election. */
+constexpr unsigned FIRST_WAIT_MS = 500;
+constexpr unsigned ROOM_POLL_MS = 1000;
 /* How long to wait for room without a sign of progress: while layers are being written to the
  * bucket, and while the nodes only have to drop their copies. */
-#define WRITING_MS  (UINT64_C(30) * 60 * 1000)
-#define EVICTING_MS UINT64_C(15000)
+constexpr uint64_t WRITING_MS = 30 * 60 * 1000;
+constexpr uint64_t EVICTING_MS = 15000;
 
 struct sender {
     const struct contents *lost;

@@ -46,8 +46,8 @@
 #include <unistd.h>
 #include <uv.h>
 
-#define PIECE_SIZE ((size_t)1 << 20)
-#define ROOM_KEPT  ((uint64_t)256 << 20) /* Kept free for the log. */
+constexpr size_t PIECE_SIZE = 1 << 20;
+constexpr uint64_t ROOM_KEPT = 256 << 20; /* Kept free for the log. */
 
 static struct {
     struct cli_client client; /* Only for --repository. */

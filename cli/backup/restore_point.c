@@ -21,8 +21,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#define ABOUT_MAX     ((size_t)16 << 20)
-#define ABOUT_VERSION 1
+constexpr size_t ABOUT_MAX = 16 << 20;
+constexpr int ABOUT_VERSION = 1;
 
 /* --- names ------------------------------------------------------------------------------------ */
 

@@ -26,7 +26,7 @@
 struct catalog;
 struct command_row;
 
-#define RESTORE_POINT_NAME_MAX  24
+constexpr int RESTORE_POINT_NAME_MAX = 24;
 #define RESTORE_POINTS          "moments/" /* The directory of their files. */
 #define RESTORE_POINT_STATE     ".state"
 #define RESTORE_POINT_INVENTORY ".inventory"

@@ -14,7 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define OPEN_MAX_DIRECTORIES 16
+constexpr int OPEN_MAX_DIRECTORIES = 16;
 
 /* All temporary directories are below one, which this program removes when it exits. A signal such
  * as Ctrl-C prevents that, so a shell also removes it, once the pipe that only this program holds

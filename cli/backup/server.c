@@ -21,11 +21,12 @@
 #include <unistd.h>
 #include <uv.h>
 
-#define HOLD_FOR      "1h"
-#define RENEW_MS      (5u * 60 * 1000)
-#define ANSWERED_MS   5000u
-#define DATE_SLACK_MS 5000 /* The header Date has only whole seconds, and takes time to arrive. */
-#define REFUSAL_MAX   ((size_t)64 * 1024)
+#define HOLD_FOR "1h"
+constexpr unsigned RENEW_MS = 5 * 60 * 1000;
+constexpr unsigned ANSWERED_MS = 5000;
+constexpr int DATE_SLACK_MS =
+    5000; /* The header Date has only whole seconds, and takes time to arrive. */
+constexpr size_t REFUSAL_MAX = 64 * 1024;
 
 struct server {
     struct target *target;

@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define PIECE_SIZE ((size_t)1 << 20)
-#define TEXT_MAX   (SIZE_MAX / 8) /* It is smaller than the state that it describes. */
+constexpr size_t PIECE_SIZE = 1 << 20;
+constexpr size_t TEXT_MAX = SIZE_MAX / 8; /* It is smaller than the state that it describes. */
 
 typedef enum error (*piece_sink)(void *data, struct bytes piece);
 

@@ -16,7 +16,7 @@
 
 #include <string.h>
 
-#define PUT_TIMEOUT_MS 180000
+constexpr int PUT_TIMEOUT_MS = 180000;
 
 static struct {
     const char *url, *endpoint, *region, *path_style, *storage_class, *keep_deleted, *read_only;

@@ -14,7 +14,7 @@ struct cli_client;
 #define BUCKET_PATH "/api/v1/bucket"
 /* "12 objects (1.2 GiB)", in storage that lasts until the end of the enclosing block. */
 #define BUCKET_AMOUNT(count) bucket_amount(count, (char[BUCKET_AMOUNT_MAX]){""})
-#define BUCKET_AMOUNT_MAX    100
+constexpr int BUCKET_AMOUNT_MAX = 100;
 const char *bucket_amount(const json_t *count, char text[BUCKET_AMOUNT_MAX]);
 
 /* Can every node use this bucket? Prints warnings, too. */

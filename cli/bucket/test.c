@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TEST_TIMEOUT_MS 300000
+constexpr int TEST_TIMEOUT_MS = 300000;
 
 /* A node that does not answer has failed. */
 static int test_node(const struct cli_client *client, const json_t *member, json_t *settings,

@@ -34,7 +34,7 @@
  * existing member, in a data directory of its own or as the installed node. cli/cluster/resident.h
  * decides what becomes of a node that is already there. */
 
-#define ROOM_LEAST (2 * LOG_SEGMENT_LEAST)
+constexpr unsigned ROOM_LEAST = 2 * LOG_SEGMENT_LEAST;
 
 static struct {
     struct cli_place place;

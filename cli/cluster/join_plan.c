@@ -18,7 +18,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
-#define CERTIFICATE_MAX (64u * 1024)
+constexpr unsigned CERTIFICATE_MAX = 64 * 1024;
 
 static bool has_address(const struct cli_place *place)
 {

@@ -13,9 +13,9 @@
 
 /* `caisson cluster transfer-leader`: requests a new leader, and waits until it leads. */
 
-#define WAIT_MS 10000
-#define POLL_MS 50
-#define TRIES   3u
+constexpr int WAIT_MS = 10000;
+constexpr int POLL_MS = 50;
+constexpr unsigned TRIES = 3;
 
 static const char *const usage =
     "Usage: caisson cluster transfer-leader [NAME]\n"

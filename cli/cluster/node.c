@@ -20,8 +20,8 @@
 
 /* `caisson node list`, `show`, `update` and `delete`. `node move` is in cli/cluster/init.c. */
 
-#define VOTE_WAIT_MS 60000
-#define VOTE_POLL_MS 100
+constexpr int VOTE_WAIT_MS = 60000;
+constexpr int VOTE_POLL_MS = 100;
 
 static struct {
     struct cli_labels labels;

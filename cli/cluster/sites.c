@@ -24,8 +24,8 @@
 #include <string.h>
 #include <uv.h>
 
-#define PATH    "/api/v1/sites"
-#define POLL_MS 100
+#define PATH "/api/v1/sites"
+constexpr int POLL_MS = 100;
 
 static struct {
     const char *copies, *stale_for, *max_lag, *timeout;

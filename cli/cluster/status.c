@@ -27,7 +27,7 @@
 
 /* `caisson status`, answered by a running node. */
 
-#define UNREADABLE_LISTED 10u
+constexpr unsigned UNREADABLE_LISTED = 10;
 
 #define STATUS_TEXT                                                                                \
     "Shows a health summary, the nodes, the leader, and whether you can safely take a\n"           \

@@ -24,11 +24,12 @@
 #include <string.h>
 #include <uv.h>
 
-#define POLL_MS    250
-#define READY_MS   5000
-#define RESTART_MS (10u * 1000)
-#define SEARCH_MS  (3600u * 1000) /* A node reads all records, and verifies the files it finds. */
-#define NAMES_MAX  1100
+constexpr int POLL_MS = 250;
+constexpr int READY_MS = 5000;
+constexpr unsigned RESTART_MS = 10 * 1000;
+constexpr unsigned SEARCH_MS =
+    3600 * 1000; /* A node reads all records, and verifies the files it finds. */
+constexpr int NAMES_MAX = 1100;
 
 static struct {
     const char *timeout;

@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define STREAM_SIZE_MAX ((size_t)64 * 1024 * 1024)
+constexpr size_t STREAM_SIZE_MAX = 64 * 1024 * 1024;
 
 int documents_print(const json_t *documents)
 {

@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define SENTENCE_MAX 1024
+constexpr int SENTENCE_MAX = 1024;
 
 struct cli_list edit_unset;
 

@@ -7,8 +7,8 @@
 
 #include <string.h>
 
-#define SEARCH_MS  (10u * 60 * 1000) /* A preview reads all tags. */
-#define TAGS_SHOWN 5
+constexpr unsigned SEARCH_MS = 10 * 60 * 1000; /* A preview reads all tags. */
+constexpr int TAGS_SHOWN = 5;
 
 static bool is(const json_t *change, const char *list, const char *action)
 {

@@ -19,7 +19,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define FILE_SIZE_MAX ((size_t)16 * 1024 * 1024)
+constexpr size_t FILE_SIZE_MAX = 16 * 1024 * 1024;
 #define FOR_EDITORS   "# yaml-language-server: $schema=" CONFIG_SCHEMA_FILE "\n"
 #define PIPELINE_FILE "pipeline-"
 

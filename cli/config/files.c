@@ -18,7 +18,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define FILE_SIZE_MAX ((size_t)16 * 1024 * 1024)
+constexpr size_t FILE_SIZE_MAX = 16 * 1024 * 1024;
 
 /* --- kinds ------------------------------------------------------------------------------------ */
 

@@ -12,7 +12,7 @@
 #include <strings.h>
 #include <sys/stat.h>
 
-#define ID_SIZE 40
+constexpr int ID_SIZE = 40;
 
 static void id_of(const struct stat *status, char id[ID_SIZE])
 {

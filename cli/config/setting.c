@@ -11,7 +11,7 @@
 #include <uv.h>
 
 /* Each round lets one of the changes through that are made at the same moment. */
-#define TRIES_MAX 64u
+constexpr unsigned TRIES_MAX = 64;
 
 static const char *name_of(const struct cli_args *args)
 {

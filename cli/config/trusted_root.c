@@ -10,7 +10,7 @@
 #include <ctype.h>
 #include <limits.h>
 
-#define FILE_SIZE_MAX ((size_t)1024 * 1024)
+constexpr size_t FILE_SIZE_MAX = 1024 * 1024;
 
 /* Append the lists of a document to those of `all`. */
 static void join(json_t *all, json_t *document)

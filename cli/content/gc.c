@@ -27,12 +27,12 @@
 
 #define PATH        "/api/v1/gc"
 #define UNUSED_PATH PATH "/preview?untagged=unused"
-#define NAMED_MAX   10u /* The most images that are named outside a table. */
+constexpr unsigned NAMED_MAX = 10; /* The most images that are named outside a table. */
 /* For --now. Removing an index, its images and their layers takes one release each. */
-#define RELEASES_MAX 6u
-#define POLL_MS      500u
-#define STALL_MS     3000u
-#define WAIT_MAX_MS  (5ull * 60 * 1000)
+constexpr unsigned RELEASES_MAX = 6;
+constexpr unsigned POLL_MS = 500;
+constexpr unsigned STALL_MS = 3000;
+constexpr uint64_t WAIT_MAX_MS = 5 * 60 * 1000;
 
 static struct {
     const char *grace, *untagged, *glob;

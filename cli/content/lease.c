@@ -15,7 +15,8 @@
 
 #include <string.h>
 
-#define PROPOSAL_MS 10000 /* A lease is stored at most this long after its end was computed. */
+constexpr int PROPOSAL_MS =
+    10000; /* A lease is stored at most this long after its end was computed. */
 
 static struct {
     const char *holder, *lifetime, *account;

@@ -10,9 +10,9 @@
 
 #include <string.h>
 
-#define POD_VALUES_MAX 1000000u
-#define PAGE_PODS      200u
-#define PAGE_PATH_MAX  8192u
+constexpr unsigned POD_VALUES_MAX = 1000000;
+constexpr unsigned PAGE_PODS = 200;
+constexpr unsigned PAGE_PATH_MAX = 8192;
 
 struct reader {
     struct pods *out;

@@ -11,9 +11,9 @@
  * other, in UTF-8, UTF-16 or UTF-32. A large cluster's list has gigabytes, so only one pod is in
  * memory at a time. */
 
-#define POD_SIZE_MAX   ((size_t)8 * 1024 * 1024) /* Without indentation. */
-#define POD_IMAGES_MAX 100000u                   /* Different pairs of name and id. */
-#define POD_NAME_MAX   1024u                     /* The longest name or id of an image. */
+constexpr size_t POD_SIZE_MAX = 8 * 1024 * 1024; /* Without indentation. */
+constexpr unsigned POD_IMAGES_MAX = 100000;      /* Different pairs of name and id. */
+constexpr unsigned POD_NAME_MAX = 1024;          /* The longest name or id of an image. */
 
 struct pods {
     /* A list of {"image", "id", "pod"} without repetitions. image: as in the pod's spec. id: the

@@ -18,7 +18,7 @@
 
 /* `caisson image verify`: request a proof of replication and wait for the nodes' answers. */
 
-#define POLL_US 300000
+constexpr int POLL_US = 300000;
 
 static struct {
     const char *copies, *timeout;

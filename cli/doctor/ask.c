@@ -9,8 +9,8 @@
 
 #include <uv.h>
 
-#define SETTLE_MS 2500u /* Nodes report once a second. */
-#define AGAIN_MS  200u
+constexpr unsigned SETTLE_MS = 2500; /* Nodes report once a second. */
+constexpr unsigned AGAIN_MS = 200;
 
 void findings_unanswered(const char *path, const struct cli_reply *reply, struct findings *out)
 {

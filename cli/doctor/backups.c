@@ -3,9 +3,10 @@
 #include "cli/doctor/findings.h"
 #include "cli/quantity.h"
 
-#define DAY_MS             (24ull * 3600 * 1000)
-#define OVERDUE_MS         (2 * DAY_MS)
-#define BESIDE_PARTIALS_MS (8 * DAY_MS) /* With partial backups, one complete backup a week. */
+constexpr uint64_t DAY_MS = 24 * 3600 * 1000;
+constexpr uint64_t OVERDUE_MS = 2 * DAY_MS;
+constexpr uint64_t BESIDE_PARTIALS_MS =
+    8 * DAY_MS; /* With partial backups, one complete backup a week. */
 
 static bool is_overdue(const char *kind, uint64_t last_ms, uint64_t limit_ms, uint64_t now_ms,
                        struct findings *out)

@@ -11,8 +11,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define NAMES_MAX    4096
-#define IMAGES_NAMED 3u
+constexpr int NAMES_MAX = 4096;
+constexpr unsigned IMAGES_NAMED = 3;
 
 static const struct condition {
     const char *name;

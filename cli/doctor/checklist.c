@@ -10,7 +10,7 @@
 
 #include <string.h>
 
-#define UNKNOWN (-1)
+constexpr int UNKNOWN = -1;
 
 enum { USERS, DIRECTORIES, ISSUERS, PIPELINES, RETENTION, DRILLS, LISTS };
 static const char *const names[LISTS] = {"users",     "directories", "issuers",

@@ -14,16 +14,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define APART_MOST_MS  (3600u * 1000) /* The clock of an operator's machine may be inexact. */
-#define SKEW_MOST_MS   5000           /* Tokens and certificates depend on clocks. */
-#define SLOW_SYNC_US   200000
-#define DISK_SOON_PART 10 /* Percent of free space. */
-#define DISK_BAD_PART  3
-#define MEMBERS_MAX    64
+constexpr unsigned APART_MOST_MS = 3600 *
+                                   1000; /* The clock of an operator's machine may be inexact. */
+constexpr int SKEW_MOST_MS = 5000;       /* Tokens and certificates depend on clocks. */
+constexpr int SLOW_SYNC_US = 200000;
+constexpr int DISK_SOON_PART = 10; /* Percent of free space. */
+constexpr int DISK_BAD_PART = 3;
+constexpr int MEMBERS_MAX = 64;
 /* Blobs with too few copies that current pushes may explain, and their age; only for nodes of
  * earlier versions, which list no problems. */
-#define UNDER_WAY_MOST    100
-#define UNDER_WAY_SECONDS 300
+constexpr int UNDER_WAY_MOST = 100;
+constexpr int UNDER_WAY_SECONDS = 300;
 
 static const char *name_of(const json_t *object)
 {

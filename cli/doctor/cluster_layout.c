@@ -15,13 +15,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#define USABLE_PART_LEAST (2.0 / 3) /* Warn if a smaller part of all disks is usable. */
+constexpr double USABLE_PART_LEAST = 2.0 / 3; /* Warn if a smaller part of all disks is usable. */
 /* New weights move content, so they must multiply the usable space by at least this much. */
-#define GAIN_LEAST 1.2
+constexpr double GAIN_LEAST = 1.2;
 /* The smallest disk is tried with each weight up to this one. A higher weight allows finer ratios,
  * but is suggested only if it multiplies the usable space by FINER_GAIN_LEAST. */
-#define SMALLEST_WEIGHT_MOST 4u
-#define FINER_GAIN_LEAST     1.05
+constexpr unsigned SMALLEST_WEIGHT_MOST = 4;
+constexpr double FINER_GAIN_LEAST = 1.05;
 
 /* The members with other weights, and the space that would be usable then. */
 struct trial {

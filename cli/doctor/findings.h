@@ -6,8 +6,8 @@
 
 /* The results of `caisson doctor`: subject, result and remedy of each check. */
 
-#define FINDINGS_MAX     96
-#define FINDING_TEXT_MAX 640
+constexpr int FINDINGS_MAX = 96;
+constexpr int FINDING_TEXT_MAX = 640;
 
 enum finding_level {
     FINDING_GOOD,

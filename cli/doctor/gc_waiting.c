@@ -68,7 +68,7 @@ static const struct wait_reason {
     {"backup", "that a running backup may need",
      .advice = "The backup extends this time while it runs. Let it finish, or stop it."},
 };
-#define REASONS_N (sizeof reasons / sizeof reasons[0])
+constexpr size_t REASONS_N = sizeof reasons / sizeof reasons[0];
 
 static const json_t *row_of(const json_t *waiting, const struct wait_reason *reason)
 {

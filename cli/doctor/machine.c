@@ -41,12 +41,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define PEM_MAX       ((size_t)256 * 1024)
-#define SYNC_HANGS_MS 10000
-#define SYNCS         9
-#define SYNC_SLOW_MS  50
-#define CONNECT_MS    3000
-#define SPACE_SOON    ((uint64_t)10 << 30)
+constexpr size_t PEM_MAX = 256 * 1024;
+constexpr int SYNC_HANGS_MS = 10000;
+constexpr int SYNCS = 9;
+constexpr int SYNC_SLOW_MS = 50;
+constexpr int CONNECT_MS = 3000;
+constexpr uint64_t SPACE_SOON = (uint64_t)10 << 30;
 
 /* --- configuration, ports and the data directory ---------------------------------------------- */
 

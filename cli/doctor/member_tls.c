@@ -14,10 +14,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#define REQUEST_MS 3000
+constexpr int REQUEST_MS = 3000;
 /* A node with the wrong certificate may be avoided (cli/node_search.h), so it gets a second try.
  * That is short, because a dead address may cost only two seconds in all. */
-#define PATIENCE_MS 400
+constexpr int PATIENCE_MS = 400;
 
 static void add_unusable(const char *registry, const char *member, const char *cause,
                          struct findings *out)

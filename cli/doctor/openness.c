@@ -10,9 +10,9 @@
 
 #include <string.h>
 
-#define REQUEST_MS  5000
-#define PATIENCE_MS 400 /* For an address that earlier requests have found dead. */
-#define ANSWER_MAX  (64u * 1024)
+constexpr int REQUEST_MS = 5000;
+constexpr int PATIENCE_MS = 400; /* For an address that earlier requests have found dead. */
+constexpr unsigned ANSWER_MAX = 64 * 1024;
 
 /* host: the value of the Host header, or NULL for that of the URL. */
 static bool is_administrator(struct blocking *http, const struct cli_client *client,

@@ -6,7 +6,8 @@
 
 #include <inttypes.h>
 
-#define SHOWN_MAX 30u /* Leaves room for other findings. The answer has the problems first. */
+constexpr unsigned SHOWN_MAX =
+    30; /* Leaves room for other findings. The answer has the problems first. */
 
 void patterns_find(const json_t *answer, struct findings *out)
 {

@@ -11,8 +11,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define ABSENT_MS ((uint64_t)10 * 60 * 1000) /* Until then, the leader may just be new. */
-#define LATE_MS   ((uint64_t)24 * 60 * 60 * 1000)
+constexpr uint64_t ABSENT_MS = 10 * 60 * 1000; /* Until then, the leader may just be new. */
+constexpr uint64_t LATE_MS = 24 * 60 * 60 * 1000;
 
 static uint64_t age_of(const json_t *object, const char *key)
 {

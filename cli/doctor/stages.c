@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-#define SHORTFALLS_SHOWN 10u /* So that they leave room for other findings. */
+constexpr unsigned SHORTFALLS_SHOWN = 10; /* So that they leave room for other findings. */
 
 void overlaps_find(const json_t *answer, struct findings *out)
 {

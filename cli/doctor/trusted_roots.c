@@ -14,7 +14,7 @@
 
 /* The age of a file says little, since some instances keep their keys for years. */
 
-#define NOTICE_MS (30 * 24 * 3600 * 1000ULL)
+constexpr uint64_t NOTICE_MS = 30 * 24 * 3600 * 1000ULL;
 #define REMEDY                                                                                     \
     "Download a current trusted_root.json for the pipeline's trusted_root_file, and run caisson "  \
     "apply."

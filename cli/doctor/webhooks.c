@@ -10,8 +10,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define LATE_MS    ((uint64_t)15 * 60 * 1000)      /* Longer than a receiver's restart. */
-#define SKIPPED_MS ((uint64_t)24 * 60 * 60 * 1000) /* Older refusals are history. */
+constexpr uint64_t LATE_MS = 15 * 60 * 1000;         /* Longer than a receiver's restart. */
+constexpr uint64_t SKIPPED_MS = 24 * 60 * 60 * 1000; /* Older refusals are history. */
 
 static uint64_t age_of(const json_t *object, const char *key)
 {

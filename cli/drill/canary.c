@@ -20,11 +20,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define WRITER_PACE_MS 25
-#define READER_PACE_MS 15
-#define FAILED_WAIT_MS 60
-#define FINAL_MS       10000 /* Time limit for repeating a failed final read. */
-#define FINAL_PACE_MS  100
+constexpr int WRITER_PACE_MS = 25;
+constexpr int READER_PACE_MS = 15;
+constexpr int FAILED_WAIT_MS = 60;
+constexpr int FINAL_MS = 10000; /* Time limit for repeating a failed final read. */
+constexpr int FINAL_PACE_MS = 100;
 
 /* --- operations ------------------------------------------------------------------------------- */
 

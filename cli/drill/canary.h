@@ -11,11 +11,11 @@
 
 struct drill_history;
 
-#define PATH_SIZE         512
-#define MANIFEST_MAX      (1024u * 1024)
-#define CANARY_PUSHED_MAX 256
-#define CANARY_LEFT_MAX   4096
-#define CANARY_MANIFEST   "application/vnd.oci.image.manifest.v1+json"
+constexpr int PATH_SIZE = 512;
+constexpr unsigned MANIFEST_MAX = 1024 * 1024;
+constexpr int CANARY_PUSHED_MAX = 256;
+constexpr int CANARY_LEFT_MAX = 4096;
+#define CANARY_MANIFEST "application/vnd.oci.image.manifest.v1+json"
 #define CANARY_EMPTY_DIGEST                                                                        \
     "sha256:44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a"
 /* The empty descriptor of the OCI image specification ("Guidance for an Empty Descriptor"). */

@@ -19,7 +19,7 @@ struct drill_history;
 
 /* The limit on states to search for one tag; beyond it the tag counts as undecided, which is not a
  * pass. */
-#define DRILL_SEARCH_MAX 2000000u
+constexpr unsigned DRILL_SEARCH_MAX = 2000000;
 
 struct drill_check {
     uint64_t lost;      /* Acknowledged pushes and swaps that final reads did not show. */

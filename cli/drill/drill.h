@@ -12,10 +12,10 @@
  * and sees the cluster as its users do, over HTTP. Threads: one for each client and each watched
  * node; the thread that calls drill_run() injects the faults. */
 
-#define DRILL_NODES_MAX  16
-#define DRILL_STEPS_MAX  64
-#define DRILL_EVENTS_MAX 1024
-#define DRILL_KEYS       4
+constexpr int DRILL_NODES_MAX = 16;
+constexpr int DRILL_STEPS_MAX = 64;
+constexpr int DRILL_EVENTS_MAX = 1024;
+constexpr int DRILL_KEYS = 4;
 #define DRILL_TAG_PREFIX "canary-"
 
 struct drill_node {
@@ -93,7 +93,7 @@ struct drill_watch {
     atomic_bool is_stopping;
 };
 
-#define DRILL_WRITERS     3
-#define DRILL_CANARY_KEEP 16 /* Newest manifests of each writer to keep until the end. */
+constexpr int DRILL_WRITERS = 3;
+constexpr int DRILL_CANARY_KEEP = 16; /* Newest manifests of each writer to keep until the end. */
 
 #endif

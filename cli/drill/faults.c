@@ -18,9 +18,9 @@
 #include <unistd.h>
 #include <uv.h>
 
-#define STOP_MS 20000
-#define POLL_MS 10
-#define TEXT    512
+constexpr int STOP_MS = 20000;
+constexpr int POLL_MS = 10;
+constexpr int TEXT = 512;
 
 struct fault_row {
     const char *name, *begin, *end;

@@ -40,7 +40,7 @@ const char *drill_fault_end(enum drill_fault fault);
 /* ERROR_NOT_FOUND: why lists the known faults. */
 enum error drill_fault_parse(const char *name, enum drill_fault *out, struct reason *why);
 
-#define DRILL_HOOK_MS 60000 /* Time limit of a hook. */
+constexpr int DRILL_HOOK_MS = 60000; /* Time limit of a hook. */
 
 struct drill_faults {
     const struct drill_setup *setup;

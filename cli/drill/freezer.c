@@ -12,7 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define PROGRAM_MS 60000
+constexpr int PROGRAM_MS = 60000;
 
 static enum error make(const char *image, const char *size, const char *path, struct reason *why)
 {

@@ -17,9 +17,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define POLL_MS    50
-#define REQUEST_MS 1000
-#define NOTICE_MS  5000 /* Nodes close a link after three seconds of silence. */
+constexpr int POLL_MS = 50;
+constexpr int REQUEST_MS = 1000;
+constexpr int NOTICE_MS = 5000; /* Nodes close a link after three seconds of silence. */
 
 struct wait {
     /* Tests one node's view of the cluster. If it returns false, it has written what. */

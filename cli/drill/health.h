@@ -11,7 +11,7 @@
 
 struct drill_setup;
 
-#define DRILL_HEALTH_SIZE 400
+constexpr int DRILL_HEALTH_SIZE = 400;
 
 /* Returns ERROR_IO within seconds if this machine cannot connect to a node of the active site,
  * unless the other nodes lose it, too. */

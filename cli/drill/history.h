@@ -9,9 +9,9 @@
 
 struct buffer;
 
-#define DRILL_KEYS_MAX       16      /* Canary tags. */
-#define DRILL_OPERATIONS_MAX 400000u /* Records; later ones are only counted. */
-#define DRILL_VALUE_ABSENT   0u      /* No such tag. */
+constexpr int DRILL_KEYS_MAX = 16;                /* Canary tags. */
+constexpr unsigned DRILL_OPERATIONS_MAX = 400000; /* Records; later ones are only counted. */
+constexpr unsigned DRILL_VALUE_ABSENT = 0;        /* No such tag. */
 
 enum drill_kind {
     DRILL_PUSH,       /* A tiny manifest under a canary tag. */

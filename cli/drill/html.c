@@ -9,18 +9,18 @@
 
 #include <inttypes.h>
 
-#define WIDTH      1080.0
-#define LEFT       84.0
-#define PLOT       (WIDTH - LEFT - 12.0)
-#define COLOURS    6
-#define FAULT_TOP  76
-#define ROW        24 /* From one thin lane to the next. */
-#define LABEL      56 /* The width of a duration. */
-#define WRITES_TOP 206
-#define READS_TOP  286
-#define ERRORS_TOP 366
-#define LANE       64
-#define HEIGHT     458
+constexpr double WIDTH = 1080.0;
+constexpr double LEFT = 84.0;
+constexpr double PLOT = WIDTH - LEFT - 12.0;
+constexpr int COLOURS = 6;
+constexpr int FAULT_TOP = 76;
+constexpr int ROW = 24;   /* From one thin lane to the next. */
+constexpr int LABEL = 56; /* The width of a duration. */
+constexpr int WRITES_TOP = 206;
+constexpr int READS_TOP = 286;
+constexpr int ERRORS_TOP = 366;
+constexpr int LANE = 64;
+constexpr int HEIGHT = 458;
 
 static const char *const style =
     ":root{--ink:#16202b;--soft:#5b6b7c;--line:#dfe5ec;--paper:#fff;--ground:#f3f6f9;"

@@ -18,13 +18,13 @@
 #include <stdlib.h>
 #include <uv.h>
 
-#define PACE_MS      400
-#define RUSH_PACE_MS 40
-#define POLL_MS      20
-#define RETRY_MS     100
-#define PROVE_MS     20000 /* Time limit for repeating one request, besides its own. */
-#define FINAL_MS     10000
-#define FIRST_CLIENT 100 /* Their numbers in the history, after those of the canary. */
+constexpr int PACE_MS = 400;
+constexpr int RUSH_PACE_MS = 40;
+constexpr int POLL_MS = 20;
+constexpr int RETRY_MS = 100;
+constexpr int PROVE_MS = 20000; /* Time limit for repeating one request, besides its own. */
+constexpr int FINAL_MS = 10000;
+constexpr int FIRST_CLIENT = 100; /* Their numbers in the history, after those of the canary. */
 
 struct layer {
     struct digest digest, manifest;

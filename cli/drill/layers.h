@@ -18,9 +18,10 @@ struct drill_history;
 struct drill_layers;
 struct drill_setup;
 
-#define DRILL_LAYER_SIZE      (80u * 1024) /* Bytes; up to 64 KiB, content goes into the log. */
-#define DRILL_LAYERS_PER_STEP 8u           /* The count is for each node's thread. */
-#define DRILL_LAYERS_PER_RUSH 12u          /* The count is for each node's thread. */
+constexpr unsigned DRILL_LAYER_SIZE = 80 *
+                                      1024;    /* Bytes; up to 64 KiB, content goes into the log. */
+constexpr unsigned DRILL_LAYERS_PER_STEP = 8;  /* The count is for each node's thread. */
+constexpr unsigned DRILL_LAYERS_PER_RUSH = 12; /* The count is for each node's thread. */
 
 struct drill_layers_end {
     uint64_t lost;      /* Acknowledged layers that a node returned wrong, or not at the end. */

@@ -29,12 +29,12 @@
 
 #define DISK_SIZE    "320m"
 #define DISK_OPTIONS "size=" DISK_SIZE ",mode=0700"
-#define READY_MS     30000
-#define START_MS     90000 /* A first start makes many syncs, which are slow on a busy disk. */
-#define IP_MS        10000
-#define LOG_MAX      (1024 * 1024)
-#define LOG_SHOWN    340u /* Bytes of a node's log in a message. */
-#define PORT_TRIES   200
+constexpr int READY_MS = 30000;
+constexpr int START_MS = 90000; /* A first start makes many syncs, which are slow on a busy disk. */
+constexpr int IP_MS = 10000;
+constexpr int LOG_MAX = 1024 * 1024;
+constexpr unsigned LOG_SHOWN = 340; /* Bytes of a node's log in a message. */
+constexpr int PORT_TRIES = 200;
 #define STANDBY_SITE "standby"
 
 /* --- addresses -------------------------------------------------------------------------------- */

@@ -15,10 +15,10 @@
 struct drill_faults;
 struct drill_setup;
 
-#define DRILL_LOCAL_NODES_MAX 9
-#define DRILL_LOCAL_ZONES     3u
-#define DRILL_LOCAL_STANDBY   2u               /* The fewest nodes that can take over the pushes. */
-#define DRILL_LOCAL_PASSWORD  "admin-password" /* A file in the directory. */
+constexpr int DRILL_LOCAL_NODES_MAX = 9;
+constexpr unsigned DRILL_LOCAL_ZONES = 3;
+constexpr unsigned DRILL_LOCAL_STANDBY = 2;   /* The fewest nodes that can take over the pushes. */
+#define DRILL_LOCAL_PASSWORD "admin-password" /* A file in the directory. */
 
 enum drill_disk { DRILL_DISK_SHARED, DRILL_DISK_SMALL, DRILL_DISK_FREEZABLE };
 

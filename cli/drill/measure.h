@@ -37,7 +37,7 @@ void drill_count(const struct drill_history *history, struct drill_counts *out);
 uint64_t drill_errors_in(const struct drill_history *history, struct drill_span span,
                          bool is_expected);
 
-#define DRILL_BUCKETS 160
+constexpr int DRILL_BUCKETS = 160;
 
 /* The run in equal time slices; operations count where they ended. */
 struct drill_timeline {

@@ -12,10 +12,10 @@
 
 struct drill_setup;
 
-#define DRILL_NODE(i)    ((uint32_t)1 << (i))
-#define DRILL_NO_NODES   ((uint32_t)0)
-#define DRILL_ALL_NODES  UINT32_MAX
-#define DRILL_NAMES_SIZE 160
+#define DRILL_NODE(i) ((uint32_t)1 << (i))
+constexpr uint32_t DRILL_NO_NODES = 0;
+constexpr uint32_t DRILL_ALL_NODES = UINT32_MAX;
+constexpr int DRILL_NAMES_SIZE = 160;
 
 /* Fills in the cluster, its nodes and its sites from a response of /api/v1/cluster. scheme is
  * "http" or "https". Without with_standby, the members of a standby site are left out. */

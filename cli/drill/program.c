@@ -17,7 +17,7 @@
 #include <unistd.h>
 #include <uv.h>
 
-#define POLL_MS 5
+constexpr int POLL_MS = 5;
 
 /* Our threads block signals; other programs must not inherit that. */
 static void set_attributes(posix_spawnattr_t *attributes, short group)

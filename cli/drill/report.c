@@ -15,8 +15,8 @@
 
 #include <inttypes.h>
 
-#define REPORT_EVENTS_MAX 150
-#define ERROR_CLASSES_MAX 24
+constexpr int REPORT_EVENTS_MAX = 150;
+constexpr int ERROR_CLASSES_MAX = 24;
 
 static json_t *ms_of(uint64_t us)
 {

@@ -13,7 +13,7 @@ struct buffer;
 struct drill_result;
 struct drill_setup;
 
-#define DRILL_SENTENCE_SIZE 1400
+constexpr int DRILL_SENTENCE_SIZE = 1400;
 
 struct drill_limits {
     uint64_t write_gap_ms, read_gap_ms, errors; /* UINT64_MAX: none. */

@@ -11,8 +11,8 @@
 
 #include <stdio.h>
 
-#define REQUEST_MS   30000
-#define RESOLVED_MAX (2 * NAME_MAX_SIZE + 1)
+constexpr int REQUEST_MS = 30000;
+constexpr int RESOLVED_MAX = 2 * NAME_MAX_SIZE + 1;
 
 /* False only if the stage's "tags" (promotion/policy/stage_tags.h) rule out the drill's. Those end
  * in a random id, so they are no channel, and only the start of a pattern can be compared. */

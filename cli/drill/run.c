@@ -25,16 +25,16 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#define READY_MS       90000
-#define START_MS       30000 /* How long the cluster may take to be well before the drill. */
-#define READY_POLL_MS  50
-#define LEADER_MS      15000
-#define OBSERVE_MS     15000 /* How much longer than --hold a fault may take to show. */
-#define STANDBY_MS     5000  /* For reports of health to reach the standby nodes. */
-#define CANARY_MS      30000
-#define HANDOVER_TRIES 3
-#define REPAIR_TRIES   3
-#define REPAIR_PACE_MS 1000
+constexpr int READY_MS = 90000;
+constexpr int START_MS = 30000; /* How long the cluster may take to be well before the drill. */
+constexpr int READY_POLL_MS = 50;
+constexpr int LEADER_MS = 15000;
+constexpr int OBSERVE_MS = 15000; /* How much longer than --hold a fault may take to show. */
+constexpr int STANDBY_MS = 5000;  /* For reports of health to reach the standby nodes. */
+constexpr int CANARY_MS = 30000;
+constexpr int HANDOVER_TRIES = 3;
+constexpr int REPAIR_TRIES = 3;
+constexpr int REPAIR_PACE_MS = 1000;
 
 struct run {
     const struct drill_setup *setup;

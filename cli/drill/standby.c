@@ -19,11 +19,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#define PUSH_PACE_US 200000u
-#define POLL_MS      20
-#define REQUEST_MS   2000
+constexpr unsigned PUSH_PACE_US = 200000;
+constexpr int POLL_MS = 20;
+constexpr int REQUEST_MS = 2000;
 /* A node that lacks most content lists most images in its report. */
-#define OUTPUT_MAX ((size_t)1 << 28)
+constexpr size_t OUTPUT_MAX = 1 << 28;
 /* The refusal of durable_lock(), which only the directory of a running node causes. */
 #define IN_USE  "another process is using"
 #define COMMAND "`caisson cluster recover --data-dir DIR --dry-run -o json`"

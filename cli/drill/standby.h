@@ -16,7 +16,7 @@ struct drill_http;
 struct drill_layers;
 struct drill_setup;
 
-#define DRILL_STANDBY_IMAGES 8u
+constexpr unsigned DRILL_STANDBY_IMAGES = 8;
 
 enum drill_part { DRILL_PART_LAYER, DRILL_PART_MANIFEST, DRILL_PART_CONFIG, DRILL_PART_N };
 

@@ -11,10 +11,10 @@
 
 #include <stdio.h>
 
-#define FORTH_MS    10000 /* How long a refused request is repeated, in each direction. */
-#define BACK_MS     90000
-#define COMPLETE_MS 90000
-#define RETRY_MS    200
+constexpr int FORTH_MS = 10000; /* How long a refused request is repeated, in each direction. */
+constexpr int BACK_MS = 90000;
+constexpr int COMPLETE_MS = 90000;
+constexpr int RETRY_MS = 200;
 
 /* The cluster refuses with 409 while the site is behind, or one of its nodes is not up. */
 static enum error request(struct drill_http *http, const char *site, uint64_t patience_ms,

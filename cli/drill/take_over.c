@@ -22,12 +22,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#define LAST_IMAGES 4u /* They are pushed just before the kill. */
-#define HEALTH_MS   30000
-#define REFUSAL_MS  30000
-#define COMMAND_MS  120000
-#define PULL_MS     10000
-#define RETRY_MS    200
+constexpr unsigned LAST_IMAGES = 4; /* They are pushed just before the kill. */
+constexpr int HEALTH_MS = 30000;
+constexpr int REFUSAL_MS = 30000;
+constexpr int COMMAND_MS = 120000;
+constexpr int PULL_MS = 10000;
+constexpr int RETRY_MS = 200;
 
 struct take_over {
     struct drill_http *http;

@@ -12,10 +12,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#define STEP_COLUMNS 8
-#define STEP_CELL    140
-#define STEPS_WIDTH  110 /* The table of steps needs this many columns with its fixed widths. */
-#define STEP_FORMAT  "%-16s %-14s %-24s %10s %10s %8s %9s  %s\n"
+constexpr int STEP_COLUMNS = 8;
+constexpr int STEP_CELL = 140;
+constexpr int STEPS_WIDTH =
+    110; /* The table of steps needs this many columns with its fixed widths. */
+#define STEP_FORMAT "%-16s %-14s %-24s %10s %10s %8s %9s  %s\n"
 
 const char *drill_reason_shown(const char *stored, struct reason *shown)
 {

@@ -13,9 +13,9 @@
 
 #include <uv.h>
 
-#define WATCH_PACE_MS    50
-#define WATCH_TIMEOUT_MS 800
-#define FULL_BYTES       (1024 * 1024) /* Less is full, whatever the node's mark. */
+constexpr int WATCH_PACE_MS = 50;
+constexpr int WATCH_TIMEOUT_MS = 800;
+constexpr int FULL_BYTES = 1024 * 1024; /* Less is full, whatever the node's mark. */
 
 static void add_event(struct drill_watch *watch, enum drill_event_kind kind, unsigned node,
                       uint64_t term)

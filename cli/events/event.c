@@ -19,8 +19,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define PATH_SIZE 6000
-#define COLUMNS   4
+constexpr int PATH_SIZE = 6000;
+constexpr int COLUMNS = 4;
 
 static struct {
     const char *after;

@@ -17,8 +17,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define PATH            "/api/v1/webhooks"
-#define TEST_TIMEOUT_MS 60000
+#define PATH "/api/v1/webhooks"
+constexpr int TEST_TIMEOUT_MS = 60000;
 
 static struct {
     const char *url, *url_secret, *format, *registry, *secret, *secret_header, *paused, *after;

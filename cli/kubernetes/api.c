@@ -15,15 +15,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ACCOUNT    "/var/run/secrets/kubernetes.io/serviceaccount"
-#define TOKEN_MAX  ((size_t)16 << 10)
-#define URL_MAX    ((size_t)16 << 10)
-#define ANSWER_MAX ((size_t)64 << 20)
-#define VALUES_MAX ((size_t)4 << 20)
+#define ACCOUNT "/var/run/secrets/kubernetes.io/serviceaccount"
+constexpr size_t TOKEN_MAX = 16 << 10;
+constexpr size_t URL_MAX = 16 << 10;
+constexpr size_t ANSWER_MAX = 64 << 20;
+constexpr size_t VALUES_MAX = 4 << 20;
 
-#define CONNECT_MS 3000
-#define SILENCE_S  10
-#define TIMEOUT_MS 120000
+constexpr int CONNECT_MS = 3000;
+constexpr int SILENCE_S = 10;
+constexpr int TIMEOUT_MS = 120000;
 
 struct kubernetes {
     struct blocking *http;

@@ -9,7 +9,7 @@
 /* The API server of the Kubernetes in which this program runs, as its pod's service account.
  * Blocking. */
 
-#define KUBERNETES_NAME_MAX 253
+constexpr int KUBERNETES_NAME_MAX = 253;
 
 struct kubernetes;
 

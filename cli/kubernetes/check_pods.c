@@ -18,11 +18,11 @@
 #include <unistd.h>
 #include <uv.h>
 
-#define TIMEOUT_MS  3000
-#define POLL_MS     1000
-#define NAMES_MAX   1024
-#define CHANGES_MAX 2048
-#define ID_MAX      1024
+constexpr int TIMEOUT_MS = 3000;
+constexpr int POLL_MS = 1000;
+constexpr int NAMES_MAX = 1024;
+constexpr int CHANGES_MAX = 2048;
+constexpr int ID_MAX = 1024;
 
 static struct {
     const char *name, *replicas, *voters, *recover_of, *id_file, *wait;

@@ -14,8 +14,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define PATH_SIZE 400
-#define VALUE_MAX 4096
+constexpr int PATH_SIZE = 400;
+constexpr int VALUE_MAX = 4096;
 
 /* No secret ever has this version. Kubernetes ignores it when it creates an object, and refuses to
  * change one that exists. */

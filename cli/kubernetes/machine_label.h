@@ -3,7 +3,7 @@
 
 #include "base/error.h"
 
-#define MACHINE_LABEL_MAX 63
+constexpr int MACHINE_LABEL_MAX = 63;
 
 /* Reads a label of a machine, which Kubernetes calls a Node. Blocking. The name must satisfy
  * kubernetes_is_name(). The value is "" if the machine lacks the label. Errors are those of

@@ -7,8 +7,8 @@
  * Words end at spaces. %s is the address, which comes last if there is no %s; %c is a ':' and %% a
  * '%'. No shell reads it. */
 
-#define BROWSER_WORDS_MAX   16
-#define BROWSER_COMMAND_MAX 8192u
+constexpr int BROWSER_WORDS_MAX = 16;
+constexpr unsigned BROWSER_COMMAND_MAX = 8192;
 
 struct browser_command {
     char text[BROWSER_COMMAND_MAX];     /* The words, each with a NUL. */

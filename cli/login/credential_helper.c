@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define INPUT_MAX (64u * 1024)
+constexpr unsigned INPUT_MAX = 64 * 1024;
 
 bool credential_helper_is_meant(const char *program)
 {

@@ -15,7 +15,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define AUTH_MAX ((size_t)16 * 1024)
+constexpr size_t AUTH_MAX = 16 * 1024;
 
 static void docker_path(char path[PATH_MAX])
 {

@@ -21,10 +21,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define EXCHANGE_MS 30000 /* The kubelet waits for a minute. */
-#define CONNECT_MS  5000
-#define GITHUB_MS   20000 /* For one attempt. */
-#define ANSWER_MAX  ((size_t)1 << 20)
+constexpr int EXCHANGE_MS = 30000; /* The kubelet waits for a minute. */
+constexpr int CONNECT_MS = 5000;
+constexpr int GITHUB_MS = 20000; /* For one attempt. */
+constexpr size_t ANSWER_MAX = 1 << 20;
 #define MOUNT       "/var/run/secrets/caisson/token" /* Default path of a pod's projected token. */
 #define AUDIENCE_OK "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~"
 

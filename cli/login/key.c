@@ -16,6 +16,7 @@
 #include "store/catalog/access/account_name.h"
 #include "store/catalog/access/keys.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -155,7 +156,8 @@ static int check_before_sign_on(const struct cli_args *args)
     }
     if (given.life != NULL && (duration_parse(bytes_of_string(given.life), &life_ms, &why) != OK ||
                                life_ms > KEY_LIFE_MAX)) {
-        return cli_fail(CLI_USAGE, "--for must be a duration of at most %llud, such as 12h or 7d",
+        return cli_fail(CLI_USAGE,
+                        "--for must be a duration of at most %" PRIu64 "d, such as 12h or 7d",
                         KEY_LIFE_MAX / (24 * 3600 * 1000));
     }
     return CLI_OK;

@@ -14,7 +14,7 @@
 #include <string.h>
 
 /* A service account may have 256 KiB of annotations, which the request can include. */
-#define REQUEST_MAX ((size_t)1024 * 1024)
+constexpr size_t REQUEST_MAX = 1024 * 1024;
 
 char *kubelet_registry(const char *image)
 {

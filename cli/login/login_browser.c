@@ -25,12 +25,12 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define WAIT_MS     (5ull * 60 * 1000)
-#define READ_MS     5000
-#define REQUEST_MAX 16384
-#define URL_MAX     2048
-#define RANDOM_SIZE 32
-#define RANDOM_TEXT (2 * RANDOM_SIZE + 1)
+constexpr uint64_t WAIT_MS = 5 * 60 * 1000;
+constexpr int READ_MS = 5000;
+constexpr int REQUEST_MAX = 16384;
+constexpr int URL_MAX = 2048;
+constexpr int RANDOM_SIZE = 32;
+constexpr int RANDOM_TEXT = 2 * RANDOM_SIZE + 1;
 
 struct visit {
     int listener;

@@ -12,9 +12,9 @@
 #include <stdio.h>
 #include <time.h>
 
-#define WAIT_MS         (10ull * 60 * 1000)
-#define INTERVAL_S      5
-#define INTERVAL_MOST_S 300
+constexpr uint64_t WAIT_MS = 10 * 60 * 1000;
+constexpr int INTERVAL_S = 5;
+constexpr int INTERVAL_MOST_S = 300;
 
 /* --- which provider --------------------------------------------------------------------------- */
 

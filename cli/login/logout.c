@@ -14,7 +14,7 @@
 
 /* `caisson logout`: undoes `caisson login`, and nothing else. */
 
-#define END_MS 5000
+constexpr int END_MS = 5000;
 
 static struct {
     const char *server, *ca_file;

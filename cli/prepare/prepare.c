@@ -33,9 +33,9 @@
 #include <unistd.h>
 
 /* A first install should be quick, and a long wait should spare the API server. */
-#define PAUSE_STEP_MS 50u
-#define PAUSE_MIN_MS  200u
-#define PAUSE_MAX_MS  3000u
+constexpr unsigned PAUSE_STEP_MS = 50;
+constexpr unsigned PAUSE_MIN_MS = 200;
+constexpr unsigned PAUSE_MAX_MS = 3000;
 
 static struct {
     const char *config, *name, *address, *secret, *cluster_id, *first, *password_file;

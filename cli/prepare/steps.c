@@ -28,7 +28,7 @@
 #include <string.h>
 
 /* Each new cluster gets a join token. Nobody sees it, since these nodes join by the secret. */
-#define TOKEN_TTL_MS 60000
+constexpr int TOKEN_TTL_MS = 60000;
 
 /* Choose the admin's password ("": none), and write the note. */
 static enum error begin(const struct prepare_order *order, char password[PASSWORD_SIZE_MAX + 1],

@@ -18,7 +18,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#define NOTE_MAX 1024
+constexpr int NOTE_MAX = 1024;
 
 /* Each step takes the node's own lock for itself, so this one is on the directory. */
 enum error volume_lock(const char *directory, int *lock, struct reason *why)

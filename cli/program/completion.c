@@ -10,7 +10,7 @@
 /* `caisson completion SHELL`. A script is a text with lists in it, one row for each command.
  * The shell code in the text decides which words to offer. */
 
-#define LISTS 2
+constexpr int LISTS = 2;
 
 struct shell {
     const char *name;

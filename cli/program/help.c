@@ -9,8 +9,8 @@
 
 #include <string.h>
 
-#define COLUMNS          80
-#define OPTION_NAME_SIZE 32
+constexpr int COLUMNS = 80;
+constexpr int OPTION_NAME_SIZE = 32;
 
 const char cli_common_usage[] =
     "  --dry-run             show what would change, without changing anything\n"

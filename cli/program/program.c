@@ -20,7 +20,7 @@
 
 /* Finds the command in the tables, and handles --help and --version. */
 
-#define CHECK_PODS_WORDS_MAX 32
+constexpr int CHECK_PODS_WORDS_MAX = 32;
 
 static const struct cli_command *commands;
 

@@ -10,8 +10,8 @@
 /* The answer to words that are no command. People run what is suggested, so it names only what is
  * offered, and a change only if the words were one slip away from it. */
 
-#define WORD_MAX 32
-#define FAR      99
+constexpr int WORD_MAX = 32;
+constexpr int FAR = 99;
 
 static size_t least(size_t a, size_t b)
 {

@@ -26,7 +26,7 @@ struct cli_taken {
     char about[200]; /* From --help; may be empty. */
 };
 
-#define CLI_TAKES_MAX 64
+constexpr int CLI_TAKES_MAX = 64;
 
 struct cli_takes {
     struct cli_taken options[CLI_TAKES_MAX];

@@ -19,8 +19,8 @@
 
 /* node/api/lists/board.c decides what the cells say; docs/openapi.yaml describes its members. */
 
-#define STAGES_ACROSS 6 /* A pipeline with more stages continues in another table. */
-#define CELL_MAX      1024
+constexpr int STAGES_ACROSS = 6; /* A pipeline with more stages continues in another table. */
+constexpr int CELL_MAX = 1024;
 
 /* --- reading ---------------------------------------------------------------------------------- */
 

@@ -16,8 +16,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#define PREFIX_MIN  4
-#define MATCHES_MAX 11 /* One more than a message lists. */
+constexpr int PREFIX_MIN = 4;
+constexpr int MATCHES_MAX = 11; /* One more than a message lists. */
 
 bool cli_is_id(const char *text)
 {

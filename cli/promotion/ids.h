@@ -12,10 +12,10 @@
 
 struct cli_client;
 
-#define CLI_ID_MAX (PROMOTION_ID_SIZE + 1)
+constexpr int CLI_ID_MAX = PROMOTION_ID_SIZE + 1;
 /* In tables: the millisecond and 20 random bits, so that a row differs from those that a filter has
  * left out, too. */
-#define CLI_ID_SHORT 14
+constexpr int CLI_ID_SHORT = 14;
 
 /* Is text an id, or the start of one? Mere decimal digits are the start of a digest instead. */
 bool cli_is_id(const char *text);

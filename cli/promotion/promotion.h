@@ -14,7 +14,7 @@ struct cli_client;
 struct cli_reply;
 struct cli_table;
 
-#define CLI_DIGEST_SHORT 19 /* "sha256:" and twelve digits. */
+constexpr int CLI_DIGEST_SHORT = 19; /* "sha256:" and twelve digits. */
 
 /* Print a promotion as text, as data, or for -q its id. */
 void cli_promotion_print(const json_t *promotion);
@@ -33,7 +33,7 @@ void cli_promotion_print_gates(const json_t *promotion);
 /* The gates that an open promotion has yet to pass: "e2e, 4eyes", or "". And its first image as the
  * target will name it: "prod/web:1.0", "prod/web:1.0 +2". If no image enters, that is the first one
  * that it withdraws. The storage lasts until the end of the enclosing block. */
-#define CLI_PROMOTION_TEXT_MAX 512
+constexpr int CLI_PROMOTION_TEXT_MAX = 512;
 #define CLI_PROMOTION_WAITS(promotion)                                                             \
     cli_promotion_waits(promotion, (char[CLI_PROMOTION_TEXT_MAX]){""})
 #define CLI_PROMOTION_IMAGE(promotion)                                                             \

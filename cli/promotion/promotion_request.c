@@ -23,13 +23,14 @@
 /* Requests for a promotion. Each carries an idempotency key, so that repeating it after a lost
  * response cannot create a second promotion. */
 
-#define RETRY_MS    15000
-#define POLL_US     500000
-#define QUICK_US    50000
-#define QUICK_POLLS 20    /* For receipts, which usually take moments. */
-#define LAYERS_MS   60000 /* Without --wait: for the next layer from the bucket. */
-#define SERVER_MS   10000 /* How long the server waits for layers if the request has no wait. */
-#define KEY_HEX_MAX 33
+constexpr int RETRY_MS = 15000;
+constexpr int POLL_US = 500000;
+constexpr int QUICK_US = 50000;
+constexpr int QUICK_POLLS = 20;  /* For receipts, which usually take moments. */
+constexpr int LAYERS_MS = 60000; /* Without --wait: for the next layer from the bucket. */
+constexpr int SERVER_MS =
+    10000; /* How long the server waits for layers if the request has no wait. */
+constexpr int KEY_HEX_MAX = 33;
 
 /* Is the image still being fetched from another registry? Reports each new state once. */
 static bool is_fetching(const struct cli_reply *reply, char shown[256])

@@ -15,7 +15,7 @@
 #include <string.h>
 
 /* For the items and expectations of one request. The API accepts 256 KiB with the other members. */
-#define PART_BYTES_MAX ((size_t)240 * 1024)
+constexpr size_t PART_BYTES_MAX = 240 * 1024;
 
 /* --- the plan --------------------------------------------------------------------------------- */
 

@@ -23,8 +23,8 @@
 
 /* `caisson stage list`, `show`, `history` and `diff`: the content of stages, now and earlier. */
 
-#define HISTORY_DEFAULT 50
-#define MOVES_SHOWN_MAX 8 /* For one revision. */
+constexpr int HISTORY_DEFAULT = 50;
+constexpr int MOVES_SHOWN_MAX = 8; /* For one revision. */
 
 static struct {
     const char *pipeline, *revision, *at, *count, *before, *repository, *repositories;

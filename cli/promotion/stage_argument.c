@@ -16,7 +16,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define CHOICES_TEXT_MAX 1024
+constexpr int CHOICES_TEXT_MAX = 1024;
 
 static int get_pipelines(const struct cli_client *client, json_t **out)
 {

@@ -14,7 +14,7 @@
 struct cli_args;
 struct cli_client;
 
-#define CLI_NAME_MAX (PIPELINE_NAME_MAX + 1)
+constexpr int CLI_NAME_MAX = PIPELINE_NAME_MAX + 1;
 
 /* The pipeline that was named, or else all that have both stages, each of which may be NULL. *names
  * is a list of at least one valid name, which the caller owns. It is NULL after a failure. */

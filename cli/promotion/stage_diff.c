@@ -16,9 +16,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define COMMIT_SHORT  7
-#define REASONS_SHOWN 5 /* The most reasons to print for unknown vulnerabilities. */
-#define TEXT_MAX      512
+constexpr int COMMIT_SHORT = 7;
+constexpr int REASONS_SHOWN = 5; /* The most reasons to print for unknown vulnerabilities. */
+constexpr int TEXT_MAX = 512;
 
 /* --- requests --------------------------------------------------------------------------------- */
 

@@ -23,7 +23,7 @@ struct report_chain {
     struct digest previous;
 };
 
-#define REPORT_GAPS_KEPT 20u
+constexpr unsigned REPORT_GAPS_KEPT = 20;
 
 /* Verify an envelope, and return its predicate, which must have this type. The caller owns *out.
  * digest gets the SHA-256 of the statement. ERROR_DENIED, ERROR_CORRUPT. */

@@ -10,7 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define ENVELOPE_MAX (2 * STATEMENT_MAX)
+constexpr size_t ENVELOPE_MAX = 2 * STATEMENT_MAX;
 
 /* --- writing ---------------------------------------------------------------------------------- */
 

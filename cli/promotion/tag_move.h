@@ -3,7 +3,7 @@
 
 /* The move of a tag as one line for people: "prod/web stable: 3.8.0 -> 3.7.0". */
 
-#define CLI_TAG_MOVE_TEXT_MAX 768
+constexpr int CLI_TAG_MOVE_TEXT_MAX = 768;
 
 /* All texts are borrowed. An unknown version is "", and so is the digest of an absent tag. */
 struct cli_tag_move {

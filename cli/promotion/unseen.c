@@ -15,7 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define EARLIER_MAX 50 /* The promotions of a repository and stage that are examined. */
+constexpr int EARLIER_MAX = 50; /* The promotions of a repository and stage that are examined. */
 
 /* Released commands ask this question too, although they ask no other. */
 static struct cli_args as_new_command(const struct cli_args *args)

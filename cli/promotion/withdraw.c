@@ -15,7 +15,7 @@
 
 /* `caisson image withdraw`. It is a rollback that restores nothing. */
 
-#define SHOWN_MAX 20u /* Releases and tags, before the question. */
+constexpr unsigned SHOWN_MAX = 20; /* Releases and tags, before the question. */
 
 static struct {
     const char *pipeline, *reason, *wait, *key;

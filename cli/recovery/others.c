@@ -4,7 +4,7 @@
 #include "cli/answers.h"
 #include "cli/report.h"
 
-#define NAMES_MAX 1100
+constexpr int NAMES_MAX = 1100;
 
 void cli_recovery_print_others(const json_t *report)
 {

@@ -13,7 +13,7 @@
     "the result on %s is unknown, because a node that is down or of an earlier version cannot be " \
     "asked"
 
-#define REMOTE_NODES_TEXT_MAX 256
+constexpr int REMOTE_NODES_TEXT_MAX = 256;
 
 struct remote_nodes {
     char failed[REMOTE_NODES_TEXT_MAX], unknown[REMOTE_NODES_TEXT_MAX]; /* Names; "": none. */

@@ -5,9 +5,10 @@
 
 /* Shared by the commands about remotes. */
 
-#define REMOTE_LONG_MS 300000u /* For requests that wait for another registry, or delete much. */
-#define REMOTES_PATH   "/api/v1/remotes"
-#define REMOTE_PATH    REMOTES_PATH "/%s"
+constexpr unsigned REMOTE_LONG_MS =
+    300000; /* For requests that wait for another registry, or delete much. */
+#define REMOTES_PATH "/api/v1/remotes"
+#define REMOTE_PATH  REMOTES_PATH "/%s"
 #define ONE_REMOTE                                                                                 \
     {1, 1, "specify one remote name of lowercase letters, digits and '._-'", remote_is_name}
 /* Also for the names of mirrors and virtual repositories. */

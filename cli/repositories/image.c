@@ -24,9 +24,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FOUND_MAX        100 /* The server returns at most this many of each kind. */
-#define PART_MIN         3   /* Fewer characters are a part of nearly every package's name. */
-#define SIMILAR_TEXT_MAX 256
+constexpr int FOUND_MAX = 100; /* The server returns at most this many of each kind. */
+constexpr int PART_MIN = 3;    /* Fewer characters are a part of nearly every package's name. */
+constexpr int SIMILAR_TEXT_MAX = 256;
 
 static struct {
     const char *cve, *package, *limit;

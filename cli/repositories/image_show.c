@@ -16,7 +16,7 @@
 
 #include <stdio.h>
 
-#define VULNERABILITIES_SHOWN 10u
+constexpr unsigned VULNERABILITIES_SHOWN = 10;
 
 /* --- its places, and reports about it --------------------------------------------------------- */
 

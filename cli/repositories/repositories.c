@@ -14,7 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define PLATFORMS_ASKED_MAX 40u /* About a screen. */
+constexpr unsigned PLATFORMS_ASKED_MAX = 40; /* About a screen. */
 
 int cli_repository_read(const struct cli_client *client, const char *text, struct cli_image *out)
 {

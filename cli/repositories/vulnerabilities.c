@@ -7,7 +7,7 @@
 #include "promotion/evidence/scan_gaps.h"
 #include "promotion/evidence/severity.h"
 
-#define ABSENT_NAMED 30u /* Platforms that one message names. */
+constexpr unsigned ABSENT_NAMED = 30; /* Platforms that one message names. */
 
 static bool has_some(const json_t *object, const char *key)
 {

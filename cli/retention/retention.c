@@ -21,11 +21,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#define POLL_MS      250u
-#define WAIT_MS      60000u
-#define SEARCH_MS    300000u /* Checking a million tags takes a while. */
-#define ROWS_MAX     10000u  /* To list of a run that removes them. */
-#define NAMED_MAX    20u     /* Tags to name in a warning. */
+constexpr unsigned POLL_MS = 250;
+constexpr unsigned WAIT_MS = 60000;
+constexpr unsigned SEARCH_MS = 300000; /* Checking a million tags takes a while. */
+constexpr unsigned ROWS_MAX = 10000;   /* To list of a run that removes them. */
+constexpr unsigned NAMED_MAX = 20;     /* Tags to name in a warning. */
 #define PREVIEW_PATH "/api/v1/retention-preview"
 #define PATH         "/api/v1/retention"
 

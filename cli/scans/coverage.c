@@ -9,8 +9,8 @@
 #include <string.h>
 #include <strings.h>
 
-#define NAME_SIZE  256 /* The size of a file's name, with its NUL. */
-#define PATH_SHOWN 80  /* A gap shows only the end of a longer path. */
+constexpr int NAME_SIZE = 256; /* The size of a file's name, with its NUL. */
+constexpr int PATH_SHOWN = 80; /* A gap shows only the end of a longer path. */
 
 /* --- the image -------------------------------------------------------------------------------- */
 

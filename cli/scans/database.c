@@ -21,10 +21,11 @@
 #include <sys/sendfile.h>
 #include <unistd.h>
 
-#define PIECE_SIZE  ((size_t)64 << 10)
-#define ARCHIVE_MAX ((int64_t)8 << 30)
-#define AHEAD_MS    (24ull * 3600 * 1000) /* Clocks may differ by so much. */
-#define REFUSED_MS  (15ull * 60 * 1000) /* Then it is tried again: the cause may have been here. */
+constexpr size_t PIECE_SIZE = 64 << 10;
+constexpr int64_t ARCHIVE_MAX = (int64_t)8 << 30;
+constexpr uint64_t AHEAD_MS = 24 * 3600 * 1000; /* Clocks may differ by so much. */
+constexpr uint64_t REFUSED_MS = 15 * 60 *
+                                1000; /* Then it is tried again: the cause may have been here. */
 
 struct load {
     const struct tool *tool;

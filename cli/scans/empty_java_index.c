@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define PAGE_HEADER 100 /* It follows the header of the file. */
-#define TABLE_LEAF  13
+constexpr int PAGE_HEADER = 100; /* It follows the header of the file. */
+constexpr int TABLE_LEAF = 13;
 
 static void put_u16(uint8_t *at, size_t value)
 {

@@ -7,7 +7,7 @@
  * it drops the archive with all libraries inside it. So a scanner without an index gets one that
  * answers, and knows nothing. */
 
-#define EMPTY_JAVA_INDEX_SIZE 512
+constexpr int EMPTY_JAVA_INDEX_SIZE = 512;
 
 /* Write the bytes of that file. */
 void empty_java_index(uint8_t out[EMPTY_JAVA_INDEX_SIZE]);

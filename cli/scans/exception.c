@@ -23,10 +23,10 @@
 #include <string.h>
 #include <strings.h>
 
-#define PATH        "/api/v1/exceptions"
-#define NAME_SIZE   (EXCEPTION_NAME_MAX + 1)
-#define HASH_DIGITS 8
-#define NAMES_SHOWN 5
+#define PATH "/api/v1/exceptions"
+constexpr unsigned NAME_SIZE = EXCEPTION_NAME_MAX + 1;
+constexpr int HASH_DIGITS = 8;
+constexpr int NAMES_SHOWN = 5;
 
 #define ONE_VULNERABILITY "specify one vulnerability, such as CVE-2026-1111"
 

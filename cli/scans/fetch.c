@@ -18,9 +18,9 @@
 
 #include <stdio.h>
 
-#define INDEX_MAX  1024
-#define CONFIG_MAX ((size_t)16 << 20)
-#define VALUES_MAX 1000000u
+constexpr int INDEX_MAX = 1024;
+constexpr size_t CONFIG_MAX = 16 << 20;
+constexpr unsigned VALUES_MAX = 1000000;
 
 struct fetch {
     struct reader *reader;

@@ -16,12 +16,12 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define ROUND_MS 60000u
+constexpr unsigned ROUND_MS = 60000;
 /* A node's machine may die without closing its connections. */
-#define ASK_S      60u /* More than a request for jobs waits. */
-#define SEND_S     300u
-#define JSON_TYPE  "Content-Type: application/json"
-#define ANSWER_MAX ((size_t)1 << 20)
+constexpr unsigned ASK_S = 60; /* More than a request for jobs waits. */
+constexpr unsigned SEND_S = 300;
+#define JSON_TYPE "Content-Type: application/json"
+constexpr size_t ANSWER_MAX = 1 << 20;
 
 struct job {
     const char *repository, *digest_text;

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#define SAMPLES_MAX 4
+constexpr int SAMPLES_MAX = 4;
 
 struct sample {
     const char *name, *version; /* As in a package URL. */

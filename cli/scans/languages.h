@@ -10,7 +10,7 @@
  * (package_list.h), a probe shows that: a list of releases with well-known vulnerabilities. A
  * language is a number below LANGUAGES_N. */
 
-#define LANGUAGES_N 8
+constexpr int LANGUAGES_N = 8;
 
 /* The property of a probe that has the name of its language. */
 #define LANGUAGE_PROPERTY "caisson:language"

@@ -11,10 +11,10 @@
 #include <stdio.h>
 #include <zlib.h>
 
-#define VALUES_MAX  4000000u
-#define PIECE_SIZE  ((size_t)64 << 10)
-#define GZIP_WINDOW (MAX_WBITS + 16) /* zlib's way to ask for the frame of gzip. */
-#define ANCIENT     "0.0.1-r0"       /* A version for dpkg, rpm and apk alike. */
+constexpr unsigned VALUES_MAX = 4000000;
+constexpr size_t PIECE_SIZE = 64 << 10;
+constexpr int GZIP_WINDOW = MAX_WBITS + 16; /* zlib's way to ask for the frame of gzip. */
+#define ANCIENT "0.0.1-r0"                  /* A version for dpkg, rpm and apk alike. */
 
 #define GAPS_PROPERTY       "caisson:incomplete"
 #define REPOSITORY_PROPERTY "caisson:repository"

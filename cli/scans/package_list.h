@@ -10,8 +10,8 @@
 /* The packages of an image, as a scanner lists them: CycloneDX, with properties of its own. So only
  * that scanner may match the list. */
 
-#define PACKAGE_LIST_MAX   ((size_t)64 << 20) /* Bytes, without gzip. */
-#define PACKAGE_SYSTEM_MAX 64
+constexpr size_t PACKAGE_LIST_MAX = 64 << 20; /* Bytes, without gzip. */
+constexpr int PACKAGE_SYSTEM_MAX = 64;
 
 /* Parse a list, and drop what no match reads: files, and findings. *out is the caller's.
  * ERROR_INVALID, ERROR_TOO_LARGE. */

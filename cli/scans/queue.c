@@ -22,9 +22,9 @@
 #include <string.h>
 #include <uv.h>
 
-#define POLL_MS      500u
-#define WAIT_MS      ((uint64_t)10 * 60 * 1000)
-#define SHORT_DIGEST 19 /* "sha256:" and twelve digits. */
+constexpr unsigned POLL_MS = 500;
+constexpr uint64_t WAIT_MS = 10 * 60 * 1000;
+constexpr int SHORT_DIGEST = 19; /* "sha256:" and twelve digits. */
 
 static struct {
     const char *first, *wait;

@@ -22,11 +22,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define ARGUMENTS_MAX 96
-#define POLL_MS       100
-#define PIECE_SIZE    ((size_t)64 << 10)
-#define TAIL_SIZE     ((size_t)4 << 10) /* Kept of stderr. */
-#define LINE_SHOWN    300u
+constexpr int ARGUMENTS_MAX = 96;
+constexpr int POLL_MS = 100;
+constexpr size_t PIECE_SIZE = 64 << 10;
+constexpr size_t TAIL_SIZE = 4 << 10; /* Kept of stderr. */
+constexpr unsigned LINE_SHOWN = 300;
 
 /* The descriptors of bubblewrap, by number. It reports on STATUS, and reads the input from DATA. */
 enum { NOTHING, OUTPUT, ERRORS, STATUS, DATA, DESCRIPTORS };

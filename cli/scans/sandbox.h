@@ -11,10 +11,10 @@
  * none of our variables or descriptors. It sees /usr, its own file, the given mounts, and an empty
  * /tmp in memory. No process of it outlives the call, or this program. */
 
-#define SANDBOX_TIME_MS (8u * 60 * 1000) /* Less than a claim lasts. */
-#define SANDBOX_OUTPUT  ((uint64_t)64 << 20)
-#define SANDBOX_DISK    ((uint64_t)2 << 30)
-#define SANDBOX_MEMORY  ((uint64_t)4 << 30)
+constexpr unsigned SANDBOX_TIME_MS = 8 * 60 * 1000; /* Less than a claim lasts. */
+constexpr uint64_t SANDBOX_OUTPUT = 64 << 20;
+constexpr uint64_t SANDBOX_DISK = (uint64_t)2 << 30;
+constexpr uint64_t SANDBOX_MEMORY = (uint64_t)4 << 30;
 
 /* Zeros: the defaults above. */
 struct sandbox_limits {
@@ -29,8 +29,8 @@ struct sandbox_mount {
     bool is_writable;
 };
 
-#define SANDBOX_MOUNTS_MAX 3
-#define SANDBOX_INPUT      "/input"
+constexpr int SANDBOX_MOUNTS_MAX = 3;
+#define SANDBOX_INPUT "/input"
 
 struct sandbox_call {
     const char *name;                                /* For messages: "trivy". */

@@ -25,10 +25,10 @@
 #define DATABASE    "/database" /* In the sandbox. */
 #define JAVA_FOLDER "java-db"   /* Trivy looks for its Java index there. */
 #define JAVA_FILE   "trivy-java.db"
-#define VALUES_MAX  4000000u /* The most values in a report. */
-#define PROBE_MAX   4096u    /* Bytes of a probe whose outcome is remembered. */
-#define PROBES_MAX  256u     /* So many are remembered; images can name any system. */
-#define WORDS(...)  ((const char *const[]){__VA_ARGS__, NULL})
+constexpr unsigned VALUES_MAX = 4000000; /* The most values in a report. */
+constexpr unsigned PROBE_MAX = 4096;     /* Bytes of a probe whose outcome is remembered. */
+constexpr unsigned PROBES_MAX = 256;     /* So many are remembered; images can name any system. */
+#define WORDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 #define FINDS_NOTHING "it finds no vulnerabilities in %s packages that are known to be vulnerable"
 

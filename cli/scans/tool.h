@@ -15,8 +15,8 @@
  * sandbox_run(), and ERROR_INVALID for output that is not understood; why is the cause to report.
  */
 
-#define TOOL_VERSION_MAX 64
-#define TOOL_SYSTEM_MAX  64
+constexpr int TOOL_VERSION_MAX = 64;
+constexpr int TOOL_SYSTEM_MAX = 64;
 
 struct tool {
     const char *name; /* "trivy". */

@@ -21,14 +21,14 @@
 #include <unistd.h>
 #include <uv.h>
 
-#define NEXT_PATH    "/api/v1/scans/next"
-#define WAIT_S       30     /* For which the registry keeps a request without a job. */
-#define LOOK_MS      30000u /* Between looks at the settings, the tool and the database. */
-#define PAUSE_MS     1000u  /* After a round that did nothing; doubled after each error. */
-#define PAUSE_MAX_MS 30000u
-#define LEAVE_MS     3000u
-#define HOST_SIZE    48
-#define MARK_SIZE    2 /* Random bytes in a name. */
+#define NEXT_PATH "/api/v1/scans/next"
+constexpr int WAIT_S = 30;          /* For which the registry keeps a request without a job. */
+constexpr unsigned LOOK_MS = 30000; /* Between looks at the settings, the tool and the database. */
+constexpr unsigned PAUSE_MS = 1000; /* After a round that did nothing; doubled after each error. */
+constexpr unsigned PAUSE_MAX_MS = 30000;
+constexpr unsigned LEAVE_MS = 3000;
+constexpr int HOST_SIZE = 48;
+constexpr int MARK_SIZE = 2; /* Random bytes in a name. */
 
 static struct {
     const char *config;

@@ -20,8 +20,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define FILE_MAX  ((size_t)1024 * 1024)
-#define LEAST_MAX (INT64_C(1) << 20) /* The smallest limit in bytes. */
+constexpr size_t FILE_MAX = 1024 * 1024;
+constexpr int64_t LEAST_MAX = 1 << 20; /* The smallest limit in bytes. */
 
 static const char head[] = "# For `caisson scan worker --config`. Keep it secret: anyone who has "
                            "it can report\n# that an image is clean.\n";

@@ -16,17 +16,17 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define FILES_MAX      200u  /* ZIP files with wanted names, in one layer or in the image. */
-#define NAMES_MAX      1000u /* In one of them. */
-#define NAME_SHOWN     200u  /* Only the end of a longer name is kept. */
-#define EMPTY_MAX      64    /* Bytes of a compressed layer without entries. */
-#define MANIFEST_MAX   ((size_t)4 * 1024 * 1024)
+constexpr unsigned FILES_MAX = 200; /* ZIP files with wanted names, in one layer or in the image. */
+constexpr unsigned NAMES_MAX = 1000; /* In one of them. */
+constexpr unsigned NAME_SHOWN = 200; /* Only the end of a longer name is kept. */
+constexpr int EMPTY_MAX = 64;        /* Bytes of a compressed layer without entries. */
+constexpr size_t MANIFEST_MAX = 4 * 1024 * 1024;
 #define BLOB_NAME_SIZE (sizeof "blobs/" + DIGEST_TEXT_MAX)
 
 /* An entry of the central directory (PKWARE's APPNOTE.TXT, 4.3.12). */
-#define ENTRY_MAGIC  "PK\x01\x02"
-#define NAME_SIZE_AT 28u
-#define NAME_AT      46u
+#define ENTRY_MAGIC "PK\x01\x02"
+constexpr unsigned NAME_SIZE_AT = 28;
+constexpr unsigned NAME_AT = 46;
 
 /* Whiteouts, by which a layer deletes files of lower layers (the OCI image format, layer.md). */
 #define WHITEOUT ".wh."

@@ -23,7 +23,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-#define MOVES_MAX 3u /* A tag may move this often while its image is being copied. */
+constexpr unsigned MOVES_MAX = 3; /* A tag may move this often while its image is being copied. */
 
 struct round {
     const struct copy_options *options;

@@ -21,9 +21,9 @@
  *   repositories/NAME/_manifests/revisions/sha256/HEX/link
  *   blobs/sha256/HE/HEX/data */
 
-#define LINK_MAX_SIZE 256
-#define DEPTH_MAX     32
-#define COPY_MS       3600000u /* No copy takes longer for the tags of one repository. */
+constexpr int LINK_MAX_SIZE = 256;
+constexpr int DEPTH_MAX = 32;
+constexpr unsigned COPY_MS = 3600000; /* No copy takes longer for the tags of one repository. */
 
 struct directory_source {
     struct source source;

@@ -15,10 +15,10 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#define ENTRIES_MAX   100000u
-#define LIST_MAX      ((size_t)16 << 20)
-#define VALUES_MAX    1000000u
-#define PIECE_SIZE    ((size_t)1 << 20)
+constexpr unsigned ENTRIES_MAX = 100000;
+constexpr size_t LIST_MAX = 16 << 20;
+constexpr unsigned VALUES_MAX = 1000000;
+constexpr size_t PIECE_SIZE = 1 << 20;
 #define CONFIG_TYPE   "application/vnd.oci.image.config.v1+json"
 #define LAYER_TYPE    "application/vnd.oci.image.layer.v1.tar"
 #define MANIFEST_TYPE "application/vnd.oci.image.manifest.v1+json"

@@ -19,17 +19,17 @@
 #include <string.h>
 #include <uv.h>
 
-#define ERROR_LIMIT   ((size_t)64 * 1024)
-#define CONNECT_MS    10000
-#define SILENCE_S     60  /* Longest time without a byte of an answer. */
-#define SLOW_S        900 /* The cluster may store 20 GB before it answers. */
-#define TRIES_MAX     6u
-#define LIMITED_MAX   30u
-#define FIRST_WAIT_MS 500u
-#define WAIT_MAX_MS   (UINT64_C(15) * 60 * 1000)
-#define SAID_MS       3000u /* Longer waits are announced. */
-#define WHO           "the cluster"
-#define HINT          "--user and --password-file, or run caisson login"
+constexpr size_t ERROR_LIMIT = 64 * 1024;
+constexpr int CONNECT_MS = 10000;
+constexpr int SILENCE_S = 60; /* Longest time without a byte of an answer. */
+constexpr int SLOW_S = 900;   /* The cluster may store 20 GB before it answers. */
+constexpr unsigned TRIES_MAX = 6;
+constexpr unsigned LIMITED_MAX = 30;
+constexpr unsigned FIRST_WAIT_MS = 500;
+constexpr uint64_t WAIT_MAX_MS = 15 * 60 * 1000;
+constexpr unsigned SAID_MS = 3000; /* Longer waits are announced. */
+#define WHO  "the cluster"
+#define HINT "--user and --password-file, or run caisson login"
 
 struct endpoint {
     struct reader *reader;

@@ -30,11 +30,11 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#define SIGNED_AT_ONCE 400 /* Images: EXPORT_IMAGES_MAX in node/api/exports/exports.h. */
-#define ATTEMPTS       5   /* To get a list whose tags do not change before it is signed. */
-#define ROOM_KEPT      ((uint64_t)1 << 20) /* Space for headers and lists. */
+constexpr int SIGNED_AT_ONCE = 400; /* Images: EXPORT_IMAGES_MAX in node/api/exports/exports.h. */
+constexpr int ATTEMPTS = 5; /* To get a list whose tags do not change before it is signed. */
+constexpr uint64_t ROOM_KEPT = 1 << 20; /* Space for headers and lists. */
 /* A larger blob is requested only in its turn, so that the node does not wait for us to read it. */
-#define AHEAD_MAX ((uint64_t)4 << 20)
+constexpr uint64_t AHEAD_MAX = 4 << 20;
 
 static struct {
     const char *to, *base;

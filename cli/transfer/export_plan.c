@@ -18,8 +18,8 @@
 
 #include <stdlib.h>
 
-#define LEFT_OUT_MAX ((size_t)1 << 30)
-#define BATCH_MAX    32u /* The tags of so many repositories are in memory at once. */
+constexpr size_t LEFT_OUT_MAX = 1 << 30;
+constexpr unsigned BATCH_MAX = 32; /* The tags of so many repositories are in memory at once. */
 
 /* A requested image, at which a walk starts. */
 struct start {

@@ -13,8 +13,8 @@
 
 #include <stdlib.h>
 
-#define CONFIG_MAX        ((size_t)16 << 20)
-#define CONFIG_VALUES_MAX 1000000u
+constexpr size_t CONFIG_MAX = 16 << 20;
+constexpr unsigned CONFIG_VALUES_MAX = 1000000;
 
 /* NULL: it is no index. */
 static json_t *entries_of(struct bytes manifest)

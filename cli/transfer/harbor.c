@@ -16,9 +16,10 @@
 
 /* https://github.com/goharbor/harbor/blob/main/api/v2.0/swagger.yaml */
 
-#define PER_PAGE   100u
-#define PATH_SIZE  1024
-#define GRANTS_MAX 128u /* The limit for one robot: BINDINGS_MAX in node/access/bindings.h. */
+constexpr unsigned PER_PAGE = 100;
+constexpr int PATH_SIZE = 1024;
+constexpr unsigned GRANTS_MAX =
+    128; /* The limit for one robot: BINDINGS_MAX in node/access/bindings.h. */
 
 enum { ROLE_ADMIN = 1, ROLE_DEVELOPER, ROLE_GUEST, ROLE_MAINTAINER, ROLE_LIMITED_GUEST };
 

@@ -17,8 +17,8 @@
 
 /* The cluster judges the depth of indexes. This only bounds the recursion, and leaves room for the
  * signatures of the deepest platform, and for theirs. */
-#define STEPS_MAX   (2 * IMAGE_DEPTH_MAX)
-#define DIGESTS_MAX 100000u /* Referrers of one image. */
+constexpr unsigned STEPS_MAX = 2 * IMAGE_DEPTH_MAX;
+constexpr unsigned DIGESTS_MAX = 100000; /* Referrers of one image. */
 
 struct image_copier {
     struct source *source;

@@ -13,7 +13,7 @@
 /* Copies one image from a source into the cluster: its platforms, its blobs, then its manifest,
  * then its referrers. Jobs of a thread pool share a copier. */
 
-#define IMAGE_COPY_THREADS 8u /* The most threads in the pool. */
+constexpr unsigned IMAGE_COPY_THREADS = 8; /* The most threads in the pool. */
 
 struct image_copier;
 struct progress;

@@ -31,8 +31,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ROUNDS_MAX 5u
-#define PINNED_MAX ((size_t)64 << 20)
+constexpr unsigned ROUNDS_MAX = 5;
+constexpr size_t PINNED_MAX = 64 << 20;
 
 /* Tried in this order. */
 static const source_open openers[] = {registry_source_open, layout_open, directory_source_open};

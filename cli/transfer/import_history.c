@@ -14,7 +14,7 @@
 #include <string.h>
 #include <uv.h>
 
-#define LINE_SIZE 2048
+constexpr int LINE_SIZE = 2048;
 
 struct import_history {
     char *source;

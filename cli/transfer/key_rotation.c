@@ -11,8 +11,8 @@
 #include <stdio.h>
 #include <uv.h>
 
-#define POLL_MS    250u
-#define STALLS_MAX 120u /* Polls in a row without progress. */
+constexpr unsigned POLL_MS = 250;
+constexpr unsigned STALLS_MAX = 120; /* Polls in a row without progress. */
 
 static struct {
     bool prepares;

@@ -26,7 +26,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#define PIECE_SIZE ((size_t)1 << 20)
+constexpr size_t PIECE_SIZE = 1 << 20;
 
 /* --- the signed list -------------------------------------------------------------------------- */
 

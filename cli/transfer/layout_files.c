@@ -20,9 +20,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define LEFT_OUT_MAX    ((size_t)1 << 30)
-#define BLOBS_MAX       (10 * (size_t)LAYOUT_IMAGES_MAX)
-#define EMPTY_INDEX_MAX 1024u /* Bytes of an index.json without images. */
+constexpr size_t LEFT_OUT_MAX = 1 << 30;
+constexpr size_t BLOBS_MAX = 10 * (size_t)LAYOUT_IMAGES_MAX;
+constexpr unsigned EMPTY_INDEX_MAX = 1024; /* Bytes of an index.json without images. */
 
 static const char *const names[LAYOUT_NAMES] = {"oci-layout", "index.json", "caisson-list.json",
                                                 "caisson-left-out"};

@@ -21,11 +21,11 @@ enum layout_name {
 };
 
 /* Limits of one layout, whose index has to fit into memory. */
-#define LAYOUT_IMAGES_MAX 400000u
-#define LAYOUT_INDEX_MAX  ((size_t)256 << 20) /* Bytes of index.json. */
+constexpr unsigned LAYOUT_IMAGES_MAX = 400000;
+constexpr size_t LAYOUT_INDEX_MAX = 256 << 20; /* Bytes of index.json. */
 
-#define LAYOUT_VERSION  "{\"imageLayoutVersion\":\"1.0.0\"}"
-#define LAYOUT_PATH_MAX (8 + DIGEST_TEXT_MAX)
+#define LAYOUT_VERSION "{\"imageLayoutVersion\":\"1.0.0\"}"
+constexpr int LAYOUT_PATH_MAX = 8 + DIGEST_TEXT_MAX;
 
 struct layout_files;
 

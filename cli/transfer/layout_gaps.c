@@ -16,8 +16,8 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/remotes/remote_settings.h"
 
-#define LACKS_MAX         4096u
-#define EMPTY_CONFIG_SIZE 2u /* "{}", which artifacts share. */
+constexpr unsigned LACKS_MAX = 4096;
+constexpr unsigned EMPTY_CONFIG_SIZE = 2; /* "{}", which artifacts share. */
 
 struct search {
     struct layout *layout;

@@ -22,8 +22,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define INDEX_VALUES_MAX (25u * LAYOUT_IMAGES_MAX)
-#define COSIGN_KIND      "dev.cosignproject.cosign/"
+constexpr unsigned INDEX_VALUES_MAX = 25u * LAYOUT_IMAGES_MAX;
+#define COSIGN_KIND "dev.cosignproject.cosign/"
 
 /* --- entries ---------------------------------------------------------------------------------- */
 

@@ -15,7 +15,8 @@
 
 struct layout_files;
 
-#define LAYOUT_KEYS_MAX (KNOWN_KEYS_MAX + SIGNED_KEYS_MAX) /* Including the cluster's own keys. */
+constexpr unsigned LAYOUT_KEYS_MAX = KNOWN_KEYS_MAX +
+                                     SIGNED_KEYS_MAX; /* Including the cluster's own keys. */
 
 /* One entry of index.json, or a referrer that `cosign save` wrote without one. */
 struct layout_image {

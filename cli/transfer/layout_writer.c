@@ -21,8 +21,8 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#define PIECE_SIZE ((size_t)1 << 20)
-#define PART_NAME  "caisson.part" /* The blob that is being written to a directory. */
+constexpr size_t PIECE_SIZE = 1 << 20;
+#define PART_NAME "caisson.part" /* The blob that is being written to a directory. */
 
 struct layout_writer {
     char *location, *part; /* part: the file being written. */

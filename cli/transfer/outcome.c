@@ -15,8 +15,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define SHORT_SIZE 19 /* "sha256:" and 12 digits. */
-#define ROW_MAX    ((size_t)1 << 20)
+constexpr int SHORT_SIZE = 19; /* "sha256:" and 12 digits. */
+constexpr size_t ROW_MAX = 1 << 20;
 
 struct counts {
     size_t tags[PLAN_STATES], untagged[PLAN_STATES];

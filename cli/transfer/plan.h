@@ -12,8 +12,8 @@
 /* The repositories and images of an import, and the result for each. */
 
 /* Far above any real registry; stops endless lists before they fill the memory. */
-#define PLAN_REPOSITORIES_MAX 1000000u
-#define PLAN_TAGS_MAX         1000000u /* The limit is for one repository. */
+constexpr unsigned PLAN_REPOSITORIES_MAX = 1000000;
+constexpr unsigned PLAN_TAGS_MAX = 1000000; /* The limit is for one repository. */
 
 enum plan_state {
     PLAN_FAILED, /* why has the reason. */

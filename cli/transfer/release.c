@@ -15,8 +15,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FIRST      "caisson-import"
-#define TIMEOUT_MS 300000u
+#define FIRST "caisson-import"
+constexpr unsigned TIMEOUT_MS = 300000;
 
 enum error release_begin(struct names *names, struct reason *why)
 {

@@ -10,10 +10,10 @@
 
 #include <string.h>
 
-#define KEY_FILE_MAX     (64u * 1024)
-#define PEM_END          "-----END PUBLIC KEY-----"
-#define STATEMENT_MAX    ((size_t)4 << 20)
-#define SUBJECTS_MAX     100000u
+constexpr unsigned KEY_FILE_MAX = 64 * 1024;
+#define PEM_END "-----END PUBLIC KEY-----"
+constexpr size_t STATEMENT_MAX = 4 << 20;
+constexpr unsigned SUBJECTS_MAX = 100000;
 #define PREDICATE_EXPORT "urn:caisson:export:v1"
 
 /* --- keys ------------------------------------------------------------------------------------- */

@@ -12,14 +12,14 @@
  * a layout: {"signed": [envelope, ...]}. There can be several envelopes, because each has a limited
  * number of images. */
 
-#define SIGNED_LIST_MAX ((size_t)1 << 30) /* Bytes. */
+constexpr size_t SIGNED_LIST_MAX = 1 << 30; /* Bytes. */
 
 struct signed_key {
     uint8_t bytes[SIGNATURE_KEY_SIZE];
 };
 
 /* A cluster's current, next and former keys. */
-#define SIGNED_KEYS_MAX (FORMER_SIGNING_KEYS_MAX + 2)
+constexpr unsigned SIGNED_KEYS_MAX = FORMER_SIGNING_KEYS_MAX + 2;
 
 struct signed_list {
     json_t *images; /* Maps "repository:tag" or "repository@digest" to "sha256:...". */

@@ -22,8 +22,8 @@
 #include <zstd.h>
 #include <zstd_errors.h>
 
-#define PIECE_SIZE  ((size_t)256 << 10)
-#define GZIP_WINDOW (MAX_WBITS + 16) /* zlib's way to ask for the frame of gzip. */
+constexpr size_t PIECE_SIZE = 256 << 10;
+constexpr int GZIP_WINDOW = MAX_WBITS + 16; /* zlib's way to ask for the frame of gzip. */
 
 struct spool {
     int input, output;

@@ -9,20 +9,20 @@
 #include <sys/stat.h>
 
 /* The fields of a header (POSIX, "ustar Interchange Format"): offset and size. */
-#define NAME     0, 100
-#define MODE     100, 8
-#define OWNER    108, 8
-#define GROUP    116, 8
-#define SIZE     124, 12
-#define TIME     136, 12
-#define SUM      148, 8
-#define TYPE     156
-#define SUM_AT   148u
-#define SUM_SIZE 8u
+#define NAME  0, 100
+#define MODE  100, 8
+#define OWNER 108, 8
+#define GROUP 116, 8
+#define SIZE  124, 12
+#define TIME  136, 12
+#define SUM   148, 8
+constexpr int TYPE = 156;
+constexpr unsigned SUM_AT = 148;
+constexpr unsigned SUM_SIZE = 8;
 
 /* Size of the pax records or the long name before an entry. */
-#define EXTENSION_MAX (64u * 1024)
-#define OCTAL_MOST    077777777777u
+constexpr unsigned EXTENSION_MAX = 64 * 1024;
+constexpr uint64_t OCTAL_MOST = 077777777777;
 
 struct reader {
     int descriptor;

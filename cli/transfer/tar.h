@@ -11,7 +11,7 @@
  * Supports the formats of GNU tar, bsdtar, Go's archive/tar and Python: ustar, pax, and GNU's long
  * names and large sizes. Nothing is unpacked, so a path cannot cause harm. */
 
-#define TAR_PATH_MAX 1000u
+constexpr unsigned TAR_PATH_MAX = 1000;
 
 enum tar_kind { TAR_FILE, TAR_DIRECTORY, TAR_LINK, TAR_OTHER };
 

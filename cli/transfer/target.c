@@ -30,13 +30,13 @@
  *
  * After an interrupted PATCH, GET returns the offset, and another PATCH sends the rest. */
 
-#define PATH_SIZE     1024
-#define URL_MAX       ((size_t)16 * 1024)
-#define TRIES_MAX     6u /* Attempts without progress. */
-#define WAIT_MS       500u
-#define SMALL_MAX     ((uint64_t)8 * 1024 * 1024)
-#define YEAR_10000_MS 253402300800000ull /* RFC 3339 ends here. */
-#define STORED        "?stored=true"     /* node/registry/stored.h */
+constexpr int PATH_SIZE = 1024;
+constexpr size_t URL_MAX = 16 * 1024;
+constexpr unsigned TRIES_MAX = 6; /* Attempts without progress. */
+constexpr unsigned WAIT_MS = 500;
+constexpr uint64_t SMALL_MAX = 8 * 1024 * 1024;
+constexpr uint64_t YEAR_10000_MS = 253402300800000; /* RFC 3339 ends here. */
+#define STORED "?stored=true"                       /* node/registry/stored.h */
 #define ACCEPT                                                                                     \
     "Accept: application/vnd.oci.image.index.v1+json, "                                            \
     "application/vnd.docker.distribution.manifest.list.v2+json, "                                  \

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <uv.h>
 
-#define THREADS_MAX 64u
+constexpr unsigned THREADS_MAX = 64;
 
 struct thread_pool {
     uv_mutex_t lock; /* Guards all members below, and the groups. */

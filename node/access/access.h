@@ -24,7 +24,7 @@ struct logins;
 struct worker;
 
 /* The limit of concurrent refreshes. Beyond it, a denial is final. */
-#define ACCESS_REFRESHES_MAX 64
+constexpr int ACCESS_REFRESHES_MAX = 64;
 
 struct access_cache; /* One per node, shared by its workers. */
 
@@ -88,8 +88,8 @@ bool access_refresh(struct worker *worker, struct access_refresh *refresh, acces
 /* Limits the rate at which join tokens can be guessed. access_join_attempt() returns false if
  * too many recent joins had an unknown token. The caller then rejects the join without
  * contacting the cluster. After a burst, one attempt is allowed every ACCESS_JOIN_MS. */
-#define ACCESS_JOIN_BURST 20
-#define ACCESS_JOIN_MS    3000
+constexpr int ACCESS_JOIN_BURST = 20;
+constexpr int ACCESS_JOIN_MS = 3000;
 bool access_join_attempt(struct access_cache *cache);
 
 /* Is the node currently a member? Certificates outlive membership: a node that was removed, or lost

@@ -7,12 +7,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SETS     1024
-#define WAYS     4
-#define LOADS    1024
-#define LOAD_MS  5000 /* After this time, a load counts half. */
-#define KNOWN_MS (24ull * 3600 * 1000)
-#define MAC_PART 8
+constexpr int SETS = 1024;
+constexpr int WAYS = 4;
+constexpr int LOADS = 1024;
+constexpr int LOAD_MS = 5000; /* After this time, a load counts half. */
+constexpr uint64_t KNOWN_MS = 24 * 3600 * 1000;
+constexpr int MAC_PART = 8;
 
 struct record {
     uint8_t pair[16];

@@ -10,10 +10,10 @@
  * checked. Repeating one of the last ATTEMPTS_REMEMBERED passwords is not another guess. This
  * module does not know whether an account exists, and stores nothing on disk. Not thread-safe. */
 
-#define ATTEMPTS_FREE         5
-#define ATTEMPTS_REMEMBERED   4
-#define ATTEMPTS_DELAY_MAX_MS (300u * 1000)
-#define ATTEMPTS_FORGOTTEN_MS (900u * 1000) /* After the last wrong password. */
+constexpr int ATTEMPTS_FREE = 5;
+constexpr int ATTEMPTS_REMEMBERED = 4;
+constexpr unsigned ATTEMPTS_DELAY_MAX_MS = 300 * 1000;
+constexpr unsigned ATTEMPTS_FORGOTTEN_MS = 900 * 1000; /* After the last wrong password. */
 
 /* The account and the network of an attempt. */
 struct attempt_origin {

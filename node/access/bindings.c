@@ -20,8 +20,8 @@ static const struct {
              ACTION_NAMES(X)
 #undef X
 };
-#define N_ROLES 4
-#define N_NAMES (sizeof names / sizeof names[0])
+constexpr int N_ROLES = 4;
+constexpr size_t N_NAMES = sizeof names / sizeof names[0];
 
 unsigned action_of_name(struct bytes name)
 {

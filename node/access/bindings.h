@@ -11,7 +11,7 @@
  * and packed, as the catalog stores them (store/catalog/access/rights.h). A role such as
  * "developer" stands for a list of actions. */
 
-#define BINDINGS_MAX 128
+constexpr int BINDINGS_MAX = 128;
 
 /* Up to BINDINGS_MAX grants, and as many refusals. Texts are borrowed from the input. */
 struct grant_list {

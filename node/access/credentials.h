@@ -6,8 +6,9 @@
 
 /* The Authorization header of a client: Basic credentials or a bearer token. */
 
-#define CREDENTIALS_MAX       1024          /* Size of the decoded "user:password". */
-#define CREDENTIALS_TOKEN_MAX (241u * 1024) /* The same with a job's token as the password. */
+constexpr int CREDENTIALS_MAX = 1024; /* Size of the decoded "user:password". */
+constexpr unsigned CREDENTIALS_TOKEN_MAX = 241 *
+                                           1024; /* The same with a job's token as the password. */
 
 /* A user's name and password. */
 struct credentials {

@@ -27,7 +27,7 @@
 
 #include <stdio.h>
 
-#define ACTIONS_WRITE (ACTION_PUSH | ACTIONS_UPLOAD | ACTION_DELETE)
+constexpr int ACTIONS_WRITE = ACTION_PUSH | ACTIONS_UPLOAD | ACTION_DELETE;
 
 /* --- helpers ---------------------------------------------------------------------------------- */
 

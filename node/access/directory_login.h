@@ -22,7 +22,7 @@ struct directory_logins; /* One per node, in its access cache. */
 struct login_check;
 struct login_counts;
 
-#define DIRECTORY_RIGHT_MS (300u * 1000)
+constexpr unsigned DIRECTORY_RIGHT_MS = 300 * 1000;
 
 struct directory_logins *directory_logins_open(void);
 /* Call only when no login is in progress. */

@@ -17,7 +17,7 @@
 #include "store/catalog/content/read_only.h"
 #include "store/catalog/content/rules.h"
 
-#define TEXT_MAX 2048
+constexpr int TEXT_MAX = 2048;
 
 /* --- grants ----------------------------------------------------------------------------------- */
 

@@ -22,10 +22,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PEOPLE 16384u
-#define WAYS   8u /* Places where a person's record may be. */
+constexpr unsigned PEOPLE = 16384;
+constexpr unsigned WAYS = 8; /* Places where a person's record may be. */
 /* Attempts in a record. The last one is for a password that worked recently. */
-#define PLACES (FAILED_ATTEMPTS_MAX + 1u)
+constexpr unsigned PLACES = FAILED_ATTEMPTS_MAX + 1u;
 
 struct attempt {
     uint8_t password[8];

@@ -13,9 +13,9 @@
  * thus sees at most FAILED_ATTEMPTS_MAX + 1 wrong passwords, since all nodes decide together
  * (node/access/lockout_guard.h). Not thread-safe. */
 
-#define FAILED_ATTEMPTS_MS (600u * 1000) /* After the last wrong password. */
+constexpr unsigned FAILED_ATTEMPTS_MS = 600 * 1000; /* After the last wrong password. */
 /* If the directory has not answered by then, its answer is lost. */
-#define GUESS_OPEN_MS 10000u
+constexpr unsigned GUESS_OPEN_MS = 10000;
 
 /* A password that is tried for a person. Keyed hashes: the same on every node, and nobody else
  * can compute them. */

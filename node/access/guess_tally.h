@@ -13,8 +13,9 @@
  * involved one of its k members, and by the same argument the other n - k passed only their
  * share. */
 
-#define FAILED_ATTEMPTS_MAX 3u
-#define GUESS_TALLY_MAX     8u /* Above every limit, so further attempts would change nothing. */
+constexpr unsigned FAILED_ATTEMPTS_MAX = 3;
+constexpr unsigned GUESS_TALLY_MAX =
+    8; /* Above every limit, so further attempts would change nothing. */
 
 enum guess_decision {
     GUESS_NEW,     /* Ask the directory. */

@@ -6,9 +6,9 @@
 #include "store/catalog/access/robots.h"
 #include "store/catalog/table.h"
 
-#define DAY_MS         (24ull * 3600 * 1000)
-#define PERSON_SOON_MS (3 * DAY_MS)
-#define ROBOT_SOON_MS  (14 * DAY_MS)
+constexpr uint64_t DAY_MS = 24 * 3600 * 1000;
+constexpr uint64_t PERSON_SOON_MS = 3 * DAY_MS;
+constexpr uint64_t ROBOT_SOON_MS = 14 * DAY_MS;
 
 static bool ends_within(uint64_t ends_ms, uint64_t now_ms, uint64_t ms)
 {

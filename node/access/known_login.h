@@ -14,7 +14,7 @@
 struct catalog_txn;
 struct login_check;
 
-#define KNOWN_LOGIN_HEADER 320 /* Longer headers are checked each time. */
+constexpr int KNOWN_LOGIN_HEADER = 320; /* Longer headers are checked each time. */
 
 struct known_login {
     uint8_t header[KNOWN_LOGIN_HEADER];

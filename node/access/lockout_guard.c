@@ -35,12 +35,12 @@
 #include <string.h>
 #include <uv.h>
 
-#define PAUSE_MS  50u   /* Delay before asking the others again after GUESS_WAIT. */
-#define SILENT_MS 2000u /* A member that is silent for longer counts as absent. */
+constexpr unsigned PAUSE_MS = 50;    /* Delay before asking the others again after GUESS_WAIT. */
+constexpr unsigned SILENT_MS = 2000; /* A member that is silent for longer counts as absent. */
 /* A round collects its tally over time. If the person logs in meanwhile, it has attempts from
  * before and after, which never counted together. So a password that worked gets this many more
  * rounds. */
-#define RECOUNTS_MAX 3u
+constexpr unsigned RECOUNTS_MAX = 3;
 
 /* Statuses of the answer to another node. 403 would be ambiguous: members refuse requests of nodes
  * they do not know yet with it. */

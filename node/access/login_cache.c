@@ -20,7 +20,7 @@
 #include <string.h>
 #include <uv.h>
 
-#define SLOTS 8192u
+constexpr unsigned SLOTS = 8192;
 
 /* A remembered password. */
 struct slot {

@@ -23,7 +23,7 @@
 #include <uv.h>
 
 /* A pair in hex, then the sign of the event. */
-#define ITEM_SIZE   33
+constexpr int ITEM_SIZE = 33;
 #define TARGET_SIZE (sizeof LOGIN_GOSSIP_PATH "?votes=" + LOGIN_GOSSIP_MAX * (ITEM_SIZE + 16))
 static const char signs[GOSSIP_KINDS] = {[GOSSIP_WRONG] = '-',        [GOSSIP_WORKED] = '+',
                                          [GOSSIP_GUESS] = '_',        [GOSSIP_GUESS_WRONG] = '~',

@@ -9,8 +9,8 @@
  * times the guesses from three nodes (node/access/attempts.h). Nothing is written to the log, and
  * lost gossip is not sent again. */
 
-#define LOGIN_GOSSIP_MAX  64   /* In one message. */
-#define LOGIN_GOSSIP_WAIT 1024 /* Waiting to be sent; more are dropped. */
+constexpr int LOGIN_GOSSIP_MAX = 64;    /* In one message. */
+constexpr int LOGIN_GOSSIP_WAIT = 1024; /* Waiting to be sent; more are dropped. */
 #define LOGIN_GOSSIP_PATH "/internal/v1/logins/"
 
 struct login_gossip; /* One per node. */

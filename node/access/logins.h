@@ -35,13 +35,14 @@ struct timing_mask;
 struct login_check;
 struct worker;
 
-#define LOGINS_HASHES_MAX 2
+constexpr int LOGINS_HASHES_MAX = 2;
 /* The most waiting checks for accounts that did not log in recently. */
-#define LOGINS_QUEUE_MAX   64
-#define LOGINS_KNOWN_MAX   256   /* Repeated passwords; twice as many with accounts that did. */
-#define LOGINS_REPEATS_MAX 10000 /* Checks that wait for another one's result; likewise. */
-#define LOGINS_CACHE_MAX   1024
-#define LOGINS_WRONG_MS    30000
+constexpr int LOGINS_QUEUE_MAX = 64;
+constexpr int LOGINS_KNOWN_MAX =
+    256; /* Repeated passwords; twice as many with accounts that did. */
+constexpr int LOGINS_REPEATS_MAX = 10000; /* Checks that wait for another one's result; likewise. */
+constexpr int LOGINS_CACHE_MAX = 1024;
+constexpr int LOGINS_WRONG_MS = 30000;
 
 struct logins; /* One per node, in its access cache. */
 

@@ -13,7 +13,7 @@
 #include <string.h>
 #include <uv.h>
 
-#define REPEAT_MS 60000u
+constexpr unsigned REPEAT_MS = 60000;
 
 struct slot {
     char provider[PROVIDER_NAME_MAX + 1]; /* "": free. */

@@ -10,8 +10,8 @@
 #include <string.h>
 
 /* "cair_", the user's name, a dot, and the HMAC in hex. */
-#define START    BYTES_LITERAL("cair_")
-#define MAC_SIZE 64
+#define START BYTES_LITERAL("cair_")
+constexpr int MAC_SIZE = 64;
 
 /* False for a record without a password: everybody knows its hash. secret is one of the cluster's,
  * or empty for a token from before the first replacement of its keys. */

@@ -13,7 +13,7 @@
 struct catalog_txn;
 struct user_record;
 
-#define REFRESH_TOKEN_MAX 256
+constexpr int REFRESH_TOKEN_MAX = 256;
 
 /* Append a token to out. False: the user has no password, but keys or an imported hash. */
 bool refresh_token_write(struct catalog_txn *txn, const struct user_record *user,

@@ -6,8 +6,8 @@
 /* This node's last REFUSALS_MAX refusals with their reasons, by request id, in memory only.
  * Thread-safe. */
 
-#define REFUSALS_MAX     10000u
-#define REFUSAL_SIZE_MAX 4096u
+constexpr unsigned REFUSALS_MAX = 10000;
+constexpr unsigned REFUSAL_SIZE_MAX = 4096;
 
 struct refusals;
 

@@ -8,9 +8,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define START      "cai_"
-#define START_SIZE (sizeof START - 1)
-#define BODY_SIZE  (START_SIZE + 64) /* Everything except the check digits. */
+#define START "cai_"
+constexpr size_t START_SIZE = sizeof START - 1;
+constexpr size_t BODY_SIZE = START_SIZE + 64; /* Everything except the check digits. */
 
 static void check_digits(struct bytes body, char digits[9])
 {

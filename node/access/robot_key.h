@@ -9,8 +9,8 @@
  * hex. Since they cannot be guessed, a plain SHA-256 is enough to check them. The check digits
  * distinguish keys from passwords, and let scanners for leaked secrets recognize them. */
 
-#define ROBOT_KEY_TEXT 76 /* Without the NUL. */
-#define ROBOT_KEY_NAME 12 /* Size of the prefix that identifies a key in lists and logs. */
+constexpr int ROBOT_KEY_TEXT = 76; /* Without the NUL. */
+constexpr int ROBOT_KEY_NAME = 12; /* Size of the prefix that identifies a key in lists and logs. */
 
 /* Random; the caller wipes it. */
 void robot_key_make(char text[ROBOT_KEY_TEXT + 1]);

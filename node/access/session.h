@@ -16,9 +16,9 @@
 
 struct catalog;
 
-#define SESSION_LIFE_MS  (12ull * 3600 * 1000)
-#define SESSION_RENEW_MS (1ull * 3600 * 1000) /* Older sessions get a new text. */
-#define SESSION_TEXT_MAX 512
+constexpr uint64_t SESSION_LIFE_MS = 12 * 3600 * 1000;
+constexpr uint64_t SESSION_RENEW_MS = 1 * 3600 * 1000; /* Older sessions get a new text. */
+constexpr int SESSION_TEXT_MAX = 512;
 
 struct session_login {
     uint8_t id[SESSION_ID_SIZE];

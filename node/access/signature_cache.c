@@ -12,7 +12,7 @@
 #include <string.h>
 #include <uv.h>
 
-#define SLOTS 2048u
+constexpr unsigned SLOTS = 2048;
 
 struct signature_cache {
     uv_mutex_t lock;

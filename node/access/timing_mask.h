@@ -15,7 +15,7 @@
  * changes only the answers, never which passwords are checked. It also covers the answers during an
  * outage, when only the names of local users would be slow or throttled. */
 
-#define TIMING_MASK_MS 500u
+constexpr unsigned TIMING_MASK_MS = 500;
 
 struct timing_mask; /* One per node, in its logins. */
 

@@ -20,9 +20,9 @@ struct catalog_txn;
 struct signature_cache;
 struct token_key;
 
-#define TOKEN_LIFE_S 600
-#define TOKEN_SKEW_S 60 /* Tolerated difference between nodes' clocks. */
-#define TOKEN_MAX    8192
+constexpr int TOKEN_LIFE_S = 600;
+constexpr int TOKEN_SKEW_S = 60; /* Tolerated difference between nodes' clocks. */
+constexpr int TOKEN_MAX = 8192;
 #define TOKEN_ISSUER "caisson" /* Also the audience: the cluster itself. */
 
 /* Write a signed token. For a client without a login, user is BYTES_LITERAL("anonymous") and

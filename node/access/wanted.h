@@ -10,8 +10,8 @@
  * candidates for promotion. Counted by this node alone, in memory: the last WANTED_MAX pairs of
  * image and user. Thread-safe. */
 
-#define WANTED_MAX      500u
-#define WANTED_AGAIN_MS 10000u /* Clients send several requests for one pull. */
+constexpr unsigned WANTED_MAX = 500;
+constexpr unsigned WANTED_AGAIN_MS = 10000; /* Clients send several requests for one pull. */
 
 struct wanted;
 

@@ -11,7 +11,8 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/wanted_copies.h"
 
-#define NAMING_MAX 500000u /* Manifests and references that each of the two searches may read. */
+constexpr unsigned NAMING_MAX =
+    500000; /* Manifests and references that each of the two searches may read. */
 
 /* The newest manifest that names a digest. It is chosen because reports are about new images. */
 struct newest {

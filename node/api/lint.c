@@ -33,7 +33,7 @@
 #include <string.h>
 
 #define WARN(warnings, ...) json_array_append_new(warnings, json_sprintf(__VA_ARGS__))
-#define MONTHS_MAX          24
+constexpr int MONTHS_MAX = 24;
 
 /* --- pipelines -------------------------------------------------------------------------------- */
 

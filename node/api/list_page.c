@@ -8,8 +8,8 @@
 
 #include <inttypes.h>
 
-#define N_MAX         1000u
-#define PAGE_MAX_SIZE ((size_t)4 * 1024 * 1024)
+constexpr unsigned N_MAX = 1000;
+constexpr size_t PAGE_MAX_SIZE = 4 * 1024 * 1024;
 
 size_t list_size_max(struct exchange *exchange)
 {

@@ -17,7 +17,7 @@
 /* GET /api/v1/openapi.json. Converting the YAML takes about 60 ms, which is too long for an event
  * loop, and most nodes are never asked. So the first request converts it in the background. */
 
-#define TEXT_MAX ((size_t)4 * 1024 * 1024)
+constexpr size_t TEXT_MAX = 4 * 1024 * 1024;
 
 static struct {
     uv_once_t once;

@@ -36,7 +36,7 @@
 #include <string.h>
 
 /* Each round lets one change through, so this many at the same moment all count. */
-#define TRIES_MAX 32u
+constexpr unsigned TRIES_MAX = 32;
 
 /* The exchange's data. The exchange is held while a proposal, background work or the wait for all
  * members is under way. Do not touch the run after start(): if the route's name has come to mean

@@ -14,9 +14,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define WORK_MAX       250000u /* Names to read for one request: about 50 ms. */
-#define WORK_OF_RIGHTS 20u     /* A check of rights takes about as long as this many names. */
-#define HEADERS_SIZE   2048u   /* By default, nginx takes 4 KiB for all headers of an answer. */
+constexpr unsigned WORK_MAX = 250000; /* Names to read for one request: about 50 ms. */
+constexpr unsigned WORK_OF_RIGHTS =
+    20; /* A check of rights takes about as long as this many names. */
+constexpr unsigned HEADERS_SIZE =
+    2048; /* By default, nginx takes 4 KiB for all headers of an answer. */
 
 void pattern_counter_init(struct pattern_counter *counter, const struct exchange *exchange,
                           struct catalog_txn *txn)

@@ -31,8 +31,9 @@ bool digest_is_readable(const struct exchange *exchange, struct catalog_txn *txn
 
 /* --- settings --------------------------------------------------------------------------------- */
 
-#define WORK_MAX       250000u /* Names to read for one request: about 50 ms. */
-#define WORK_OF_RIGHTS 20u     /* A check of rights takes about as long as this many names. */
+constexpr unsigned WORK_MAX = 250000; /* Names to read for one request: about 50 ms. */
+constexpr unsigned WORK_OF_RIGHTS =
+    20; /* A check of rights takes about as long as this many names. */
 
 struct search {
     struct settings_viewer *viewer;

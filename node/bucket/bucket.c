@@ -27,10 +27,10 @@
 
 #include <stdlib.h>
 
-#define TICK_MS        1000u
-#define FAILURES_DOWN  3u
-#define SETBACK_MIN_MS 1000u
-#define SETBACK_MAX_MS 60000u
+constexpr unsigned TICK_MS = 1000;
+constexpr unsigned FAILURES_DOWN = 3;
+constexpr unsigned SETBACK_MIN_MS = 1000;
+constexpr unsigned SETBACK_MAX_MS = 60000;
 
 uint64_t bucket_time_ms(uint64_t ms)
 {

@@ -32,9 +32,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define POLL_MS    250
-#define TRIMMER_MS 10 /* Between looks at whether the copy trimmer is done. */
-#define SAMPLE_MAX ((size_t)10 * RELEASE_BATCH)
+constexpr int POLL_MS = 250;
+constexpr int TRIMMER_MS = 10; /* Between looks at whether the copy trimmer is done. */
+constexpr size_t SAMPLE_MAX = (size_t)10 * RELEASE_BATCH;
 
 struct candidate {
     struct digest digest;

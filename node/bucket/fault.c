@@ -10,10 +10,10 @@
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
 
-#define REFUSED_MS     3000u
-#define THROTTLED_MS   300000u
-#define PAUSE_FIRST_MS 1000u
-#define PAUSE_MAX_MS   30000u
+constexpr unsigned REFUSED_MS = 3000;
+constexpr unsigned THROTTLED_MS = 300000;
+constexpr unsigned PAUSE_FIRST_MS = 1000;
+constexpr unsigned PAUSE_MAX_MS = 30000;
 
 /* text ends with the server's code. MinIO's SlowDownRead is no throttling: it means that too few
  * of its disks have the object intact. */

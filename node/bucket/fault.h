@@ -17,7 +17,7 @@ struct s3_request;
 struct worker;
 
 /* How long an answer of 5xx, or no answer, must last, unless the server says that it throttles. */
-#define FAULT_FAILING_MS 15000u
+constexpr unsigned FAULT_FAILING_MS = 15000;
 
 /* The reads of one object that have failed in a row. Zero it before the first. */
 struct fault_streak {

@@ -44,11 +44,11 @@
 
 #include <stdlib.h>
 
-#define LOSSES_MAX   64u
-#define RECHECKS_MAX 3u
-#define RECHECK_MS   1000u /* The pause before the first repetition. It then doubles. */
+constexpr unsigned LOSSES_MAX = 64;
+constexpr unsigned RECHECKS_MAX = 3;
+constexpr unsigned RECHECK_MS = 1000; /* The pause before the first repetition. It then doubles. */
 /* A read of owner.json that takes longer suggests that the whole bucket hangs. */
-#define OWNER_SLOW_MS 1000u
+constexpr unsigned OWNER_SLOW_MS = 1000;
 
 enum loss_kind { LOSS_MISSING, LOSS_WRONG, LOSS_UNREADABLE, LOSS_SUSPECT };
 

@@ -10,8 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define READ_EVERY_MS 60000u
-#define PROBE_MS      2000u /* After a failure, or while the file is missing. */
+constexpr unsigned READ_EVERY_MS = 60000;
+constexpr unsigned PROBE_MS = 2000; /* After a failure, or while the file is missing. */
 
 void owner_format(const char *cluster, struct buffer *out)
 {

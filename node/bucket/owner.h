@@ -9,12 +9,12 @@
 /* PREFIX/owner.json names the one cluster that may write and delete below the prefix. Every node
  * reads it once a minute. Only `bucket create` and `bucket take-over` write it. */
 
-#define OWNER_FILE     "owner.json"
-#define OWNER_FILE_MAX 4096u
-#define OWNER_ID_SIZE  33 /* 32 hex digits and a NUL. */
+#define OWNER_FILE "owner.json"
+constexpr unsigned OWNER_FILE_MAX = 4096;
+constexpr int OWNER_ID_SIZE = 33; /* 32 hex digits and a NUL. */
 /* A node writes and deletes only this long after it asked for the file, so a cluster that takes the
  * bucket over must wait longer than this. */
-#define OWNER_TRUST_MS 90000u
+constexpr unsigned OWNER_TRUST_MS = 90000;
 
 /* The content of the file, for a cluster's id. */
 void owner_format(const char *cluster, struct buffer *out);

@@ -29,9 +29,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define PARTS_AT_ONCE 4u
-#define PART_TRIES    6u /* More than usual: if a part fails, all others were sent in vain. */
-#define READ_SIZE     (256u * 1024)
+constexpr unsigned PARTS_AT_ONCE = 4;
+constexpr unsigned PART_TRIES =
+    6; /* More than usual: if a part fails, all others were sent in vain. */
+constexpr unsigned READ_SIZE = 256 * 1024;
 
 enum put_step { PUT_BEGIN, PUT_PARTS, PUT_COMPLETE, PUT_HEAD, PUT_SUMS, PUT_ENDING };
 

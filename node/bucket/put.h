@@ -14,7 +14,7 @@ struct s3;
 struct worker;
 
 /* A larger blob is sent in parts, and has an object with its chunk sums. */
-#define PUT_PART_SIZE ((uint64_t)64 * 1024 * 1024)
+constexpr uint64_t PUT_PART_SIZE = 64 * 1024 * 1024;
 
 struct put_options {
     struct worker *worker;

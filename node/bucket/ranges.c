@@ -33,12 +33,12 @@
 #include <stdlib.h>
 
 /* The first window is one chunk, for an early first byte. */
-#define WINDOW_MAX (4 * CHUNK_SIZE)
+constexpr unsigned WINDOW_MAX = 4 * CHUNK_SIZE;
 /* Bounds the memory of all windows. If there are more reads, they take turns. */
-#define WINDOWS_MAX 64u
+constexpr unsigned WINDOWS_MAX = 64;
 /* A client that reads nothing for this long loses its turn. Its window then counts only among the
  * listener's buffered responses, which disconnects such clients when it needs the memory. */
-#define STALLED_MS 1000u
+constexpr unsigned STALLED_MS = 1000;
 
 struct range_read {
     struct reads *reads;

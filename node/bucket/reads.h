@@ -19,7 +19,7 @@ struct worker;
 /* Takes the place of a repository in downloads and their messages. */
 #define READS_NAME      "the bucket"
 #define READS_PEER_PATH "/internal/v1/bucket/blobs/"
-#define SUSPECTS_MAX    64u
+constexpr unsigned SUSPECTS_MAX = 64;
 /* The refusal for a key that hangs. Members recognize it by this text, and then ask no other. */
 #define READS_HANGING "the bucket did not return this blob: requests for its object get no response"
 

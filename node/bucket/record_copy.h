@@ -5,7 +5,7 @@
 
 /* The record of a bucket, for work that outlasts a view of the catalog. */
 
-#define BUCKET_COPY_TEXTS 11
+constexpr int BUCKET_COPY_TEXTS = 11;
 
 /* A record with its own texts, each of which ends with a NUL. It must not be moved. */
 struct bucket_copy {

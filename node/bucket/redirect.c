@@ -28,9 +28,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define NOT_REDIRECTED_MAX (UINT64_C(64) * 1024 * 1024)
-#define LINK_SECONDS       300
-#define LINK_MAX           (16u * 1024) /* The tokens of roles are long. */
+constexpr uint64_t NOT_REDIRECTED_MAX = 64 * 1024 * 1024;
+constexpr int LINK_SECONDS = 300;
+constexpr unsigned LINK_MAX = 16 * 1024; /* The tokens of roles are long. */
 
 struct redirect {
     struct task task;

@@ -23,8 +23,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define LANES      16u /* Also the failures that end a batch. */
-#define ABORTS_MAX 16u /* For one name at a time; it should have one upload at most. */
+constexpr unsigned LANES = 16;      /* Also the failures that end a batch. */
+constexpr unsigned ABORTS_MAX = 16; /* For one name at a time; it should have one upload at most. */
 
 enum remover_state { REMOVER_IDLE, REMOVER_ASKING, REMOVER_DELETING, REMOVER_TELLING };
 enum lane_step { LANE_LIST, LANE_ABORT, LANE_OBJECT, LANE_SUMS };

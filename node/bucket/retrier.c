@@ -14,14 +14,14 @@
 
 #include <stdlib.h>
 
-#define ROUND_OBJECTS 100u
-#define ROUND_MIN_MS  2000u
-#define ROUND_MAX_MS  60000u
-#define WISH_EVERY_MS 5000u
+constexpr unsigned ROUND_OBJECTS = 100;
+constexpr unsigned ROUND_MIN_MS = 2000;
+constexpr unsigned ROUND_MAX_MS = 60000;
+constexpr unsigned WISH_EVERY_MS = 5000;
 /* After reading bytes in vain, rest as long as they would take at this rate: about 1 MB/s. */
-#define WASTED_BYTES_PER_MS 1000u
-#define IDLE_MAX_MS         60000u
-#define REST_MAX_MS         3600000u
+constexpr unsigned WASTED_BYTES_PER_MS = 1000;
+constexpr unsigned IDLE_MAX_MS = 60000;
+constexpr unsigned REST_MAX_MS = 3600000;
 
 struct retrier {
     struct bucket *bucket;

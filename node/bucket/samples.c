@@ -29,11 +29,11 @@
 
 /* How long a sample counts as fresh. Each member gets it only once: if it asks again, then for a
  * copy that it has made since. */
-#define SHARED_MS   5000u
-#define SHARED_MAX  4096u
-#define CHECKED_MAX 16384u
+constexpr unsigned SHARED_MS = 5000;
+constexpr unsigned SHARED_MAX = 4096;
+constexpr unsigned CHECKED_MAX = 16384;
 /* A longer read that is cut goes on where it was, because starting again would cost too much. */
-#define ONE_TRY_MAX (UINT64_C(64) * 1024 * 1024)
+constexpr uint64_t ONE_TRY_MAX = 64 * 1024 * 1024;
 
 /* An object that was read whole and had the right digest. */
 struct checked_object {

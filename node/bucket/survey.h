@@ -42,7 +42,7 @@ enum survey_class {
     SURVEY_CLASSES
 };
 
-#define SURVEY_FINDINGS_MAX 100
+constexpr int SURVEY_FINDINGS_MAX = 100;
 
 struct survey_result {
     struct blobs_count counts[SURVEY_CLASSES];

@@ -16,10 +16,10 @@
 
 #include <stdio.h>
 
-#define RECORDS_MAX    2000 /* In one turn of the loop. */
-#define RECOVERIES_MAX 2u
+constexpr int RECORDS_MAX = 2000; /* In one turn of the loop. */
+constexpr unsigned RECOVERIES_MAX = 2;
 
-#define SUMS_KEY_MAX (OBJECT_KEY_MAX + sizeof OBJECT_SUMS_SUFFIX)
+constexpr size_t SUMS_KEY_MAX = OBJECT_KEY_MAX + sizeof OBJECT_SUMS_SUFFIX;
 
 /* size 0: to the end. Long waits are left to weigh_failure(): MinIO asks for one after each read of
  * a damaged object. */

@@ -13,7 +13,7 @@
 
 /* What the files of a survey share. */
 
-#define SURVEY_TRIES 5
+constexpr int SURVEY_TRIES = 5;
 #define ADOPTED_ROOT "docker/registry/v2/"
 
 /* A listed key that the catalog did not know, or an open upload that no writer may need. */

@@ -19,13 +19,13 @@
 
 /* Beside the layers, so that the same permissions and rules apply. No key in it can be taken for
  * that of a layer. */
-#define TEST_FOLDER     "blobs/test/"
-#define TRIES           2 /* Somebody waits. */
-#define WHOLE_SIZE      (UINT64_C(3) * 1024 * 1024)
-#define LEAST_PART_SIZE (UINT64_C(5) * 1024 * 1024) /* S3's limit for all parts but the last. */
+#define TEST_FOLDER "blobs/test/"
+constexpr int TRIES = 2; /* Somebody waits. */
+constexpr uint64_t WHOLE_SIZE = 3 * 1024 * 1024;
+constexpr uint64_t LEAST_PART_SIZE = 5 * 1024 * 1024; /* S3's limit for all parts but the last. */
 /* A test's content is a sparse file, which takes no memory: zeros, and at the end a random mark.
  * The second half of the mark is the last part, so the mark is a range across two parts. */
-#define MARK_SIZE 32u
+constexpr unsigned MARK_SIZE = 32;
 
 /* In the order in which they are taken; is_due() leaves some out. */
 enum step {

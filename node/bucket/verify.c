@@ -38,10 +38,10 @@
  *
  * Both are in the audit trail before they change the bucket. */
 
-#define TAKE_OVER_MS (OWNER_TRUST_MS + 30000u)
-#define RETRY_MS     60000u
-#define DAY_MS       (UINT64_C(24) * 3600 * 1000)
-#define WEEK_MS      (7 * DAY_MS)
+constexpr unsigned TAKE_OVER_MS = OWNER_TRUST_MS + 30000u;
+constexpr unsigned RETRY_MS = 60000;
+constexpr uint64_t DAY_MS = 24 * 3600 * 1000;
+constexpr uint64_t WEEK_MS = 7 * DAY_MS;
 
 struct verifier {
     struct bucket *bucket;

@@ -14,7 +14,7 @@ struct bucket;
 struct bucket_record;
 struct verifier;
 
-#define VERIFY_ID_SIZE 17
+constexpr int VERIFY_ID_SIZE = 17;
 
 enum verify_step { VERIFY_CHECKING, VERIFY_WAITING, VERIFY_OVER };
 

@@ -34,17 +34,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ITEMS_MAX    OBJECTS_BATCH_MAX
-#define PUTS_AT_ONCE 4u
+constexpr unsigned ITEMS_MAX = OBJECTS_BATCH_MAX;
+constexpr unsigned PUTS_AT_ONCE = 4;
 /* No more names are begun than can soon be sent: they expire, and others leave them alone. */
-#define BATCH_BYTES ((uint64_t)1024 * 1024 * 1024)
-#define RIVALS_MAX  ((size_t)MEMBERS_MAX * OBJECTS_BATCH_MAX)
-#define BUSY_MS     (TRANSFER_AHEAD_MS / 2)
-#define RETRY_MS    1000u
+constexpr uint64_t BATCH_BYTES = 1024 * 1024 * 1024;
+constexpr size_t RIVALS_MAX = (size_t)MEMBERS_MAX * OBJECTS_BATCH_MAX;
+constexpr unsigned BUSY_MS = TRANSFER_AHEAD_MS / 2;
+constexpr unsigned RETRY_MS = 1000;
 /* How long items wait for a bucket that may not be written. */
-#define PATIENCE_MS 60000u
+constexpr unsigned PATIENCE_MS = 60000;
 /* How often this node looks for what others should write: one may lack the right to write. */
-#define HELP_EVERY_MS 300000u
+constexpr unsigned HELP_EVERY_MS = 300000;
 
 enum item_state { ITEM_FREE, ITEM_QUEUED, ITEM_SENDING, ITEM_SENT, ITEM_TOLD };
 

@@ -6,7 +6,7 @@
 /* Paths inside a node's data directory. Each name is relative to the directory. These functions
  * block, and do not sync the directory. */
 
-#define DATA_PATH_SIZE 768
+constexpr int DATA_PATH_SIZE = 768;
 
 /* Writes directory/name to path. The result must fit, which it does for every valid data_dir. */
 void data_path_join(const char *directory, const char *name, char path[DATA_PATH_SIZE]);

@@ -20,7 +20,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define SHOWN_NAME_MAX 65
+constexpr int SHOWN_NAME_MAX = 65;
 
 [[gnu::format(printf, 4, 5)]]
 static void find(struct data_state *data_state, enum data_kind kind, enum error error,

@@ -15,9 +15,9 @@
 /* Anybody may have written an answer: no text of it is kept, or reaches a message, unless it has
  * the form of a name or an id. */
 
-#define ANSWER_MAX 4096
-#define CONNECT_MS 3000
-#define REQUEST_MS 5000
+constexpr int ANSWER_MAX = 4096;
+constexpr int CONNECT_MS = 3000;
+constexpr int REQUEST_MS = 5000;
 
 static bool take_name(const json_t *body, char out[64])
 {

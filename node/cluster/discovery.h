@@ -12,8 +12,8 @@
  *   200 {"state": "empty" or "stopped", "name"}, from node/cluster/placeholder.h
  * Only the proof can be trusted, and what it covers (node/cluster/shared_secret.h). */
 
-#define DISCOVERY_PATH       "/internal/v1/discovery"
-#define DISCOVERY_NONCE_SIZE 32
+#define DISCOVERY_PATH "/internal/v1/discovery"
+constexpr int DISCOVERY_NONCE_SIZE = 32;
 #define DISCOVERY_PORT_ADVICE                                                                      \
     "check that this is the node's data address (port 5200 by default), not its address for "      \
     "clients"

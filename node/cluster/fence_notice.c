@@ -21,8 +21,8 @@
 
 /* A member is to be fenced a few seconds after the link is back, and an attempt that began just
  * before must end first. */
-#define SEND_MS  2000
-#define FETCH_MS 5000
+constexpr int SEND_MS = 2000;
+constexpr int FETCH_MS = 5000;
 
 /* --- making ----------------------------------------------------------------------------------- */
 

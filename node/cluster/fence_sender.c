@@ -28,7 +28,7 @@
  * that fails is repeated by a later round, since a fenced member answers again. A round sends one
  * notice, so the targets of different take-overs take turns. */
 
-#define ROUND_MS 500
+constexpr int ROUND_MS = 500;
 
 /* What a round has learned about an old member. */
 struct news {

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #define KEY_FILE "tls/node.key"
-#define SHARED   (S_IRWXG | S_IRWXO)
+constexpr mode_t SHARED = S_IRWXG | S_IRWXO;
 
 /* What a link leads to may serve others, too. Names have at most one folder. */
 static bool is_behind_link(const char *directory, const char *name)

@@ -25,8 +25,8 @@
 /* Everything is written durably, and node.json last: after an earlier crash, init and join treat
  * the directory as empty; after a later one it is complete. */
 
-#define FILE_MAX      (64u * 1024)
-#define BOOTSTRAP_MAX (256u * 1024)
+constexpr unsigned FILE_MAX = 64 * 1024;
+constexpr unsigned BOOTSTRAP_MAX = 256 * 1024;
 
 const char *const registry_directories[REGISTRY_DIRECTORIES_N] = {
     "log", "snapshots", "meta", "blobs", "uploads", "quarantine"};

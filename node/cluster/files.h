@@ -69,7 +69,7 @@ struct cluster_files {
     char client_listen[80];
 };
 
-#define REGISTRY_DIRECTORIES_N 6
+constexpr int REGISTRY_DIRECTORIES_N = 6;
 extern const char *const registry_directories[REGISTRY_DIRECTORIES_N];
 
 /* Initializes files with empty buffers and no lock. Call this before cluster_files_create().
@@ -115,7 +115,7 @@ enum error cluster_files_move(const struct cluster_files *files, struct reason *
 /* cluster_files_bootstrap() reads the commands of bootstrap.msgpack in order. They are borrowed
  * from text, which the function initializes. Call buffer_release() on text even after an error.
  * *n is 0 if the file does not exist. */
-#define BOOTSTRAP_COMMANDS_MAX 8
+constexpr int BOOTSTRAP_COMMANDS_MAX = 8;
 enum error cluster_files_bootstrap(const struct cluster_files *files, struct buffer *text,
                                    struct bytes commands[BOOTSTRAP_COMMANDS_MAX], size_t *n,
                                    struct reason *why);

@@ -14,7 +14,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define TEXT_MAX ((size_t)1 << 30)
+constexpr size_t TEXT_MAX = 1 << 30;
 
 struct saving {
     const char *directory;

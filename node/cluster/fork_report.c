@@ -32,7 +32,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define REPORT_MAX ((size_t)1 << 30)
+constexpr size_t REPORT_MAX = 1 << 30;
 /* It is in RECOVERY_DIRECTORY during the second attempt in a row to make a report. */
 #define SECOND_ATTEMPT RECOVERY_DIRECTORY "/second-attempt"
 

@@ -13,13 +13,13 @@
 
 #define PURPOSE "fork summary"
 /* A longer entry loses its documents, so that it does not displace many others. */
-#define ENTRY_MAX 2048u
+constexpr unsigned ENTRY_MAX = 2048;
 /* More than fit into a summary. */
-#define ITEMS_MAX 1024
-#define WHOLE_MAX ((size_t)1 << 30)
+constexpr int ITEMS_MAX = 1024;
+constexpr size_t WHOLE_MAX = 1 << 30;
 
 static const char *const lists[] = {"audit", "tags", "images"};
-#define N_LISTS (sizeof lists / sizeof lists[0])
+constexpr size_t N_LISTS = sizeof lists / sizeof lists[0];
 
 /* --- writing ---------------------------------------------------------------------------------- */
 

@@ -24,8 +24,8 @@
 /* Creates everything in memory, then writes the directory in one go. If that fails, the next
  * attempt treats the directory as empty. */
 
-#define BOOTSTRAP_MAX (256u * 1024)
-#define ADMIN_NAME    "admin"
+constexpr unsigned BOOTSTRAP_MAX = 256 * 1024;
+#define ADMIN_NAME "admin"
 
 /* --- bootstrap commands ----------------------------------------------------------------------- */
 

@@ -10,7 +10,7 @@
  * Blocking; contacts no other node. The commands for the replicated state are written to
  * bootstrap.msgpack. */
 
-#define PASSWORD_MADE_MAX 33
+constexpr int PASSWORD_MADE_MAX = 33;
 
 struct cluster_init {
     struct cluster_files files;       /* In: directory, labels, name and addresses. */
@@ -44,7 +44,7 @@ enum error cluster_add_labels(const struct cluster_files *files, struct reason *
 /* --- for a restore (node/cluster/restore.h) --------------------------------------------------- */
 
 /* Maximum length of PEM texts created here. */
-#define CLUSTER_PEM_MAX (64u * 1024)
+constexpr unsigned CLUSTER_PEM_MAX = 64 * 1024;
 /* Create random ids for a new cluster and its first member, and make its CA and the member's
  * certificate. files has name and addresses. ca_key is initialized here; the caller wipes it. */
 enum error cluster_make_identity(struct cluster_files *files, struct buffer *ca_key,

@@ -40,10 +40,10 @@
  * earlier start, it is first replaced by a new one. With the shared secret, each attempt begins
  * with a discovery, since members may differ in secret and CA while these are being replaced. */
 
-#define ANSWER_MAX     (64u * 1024)
-#define CONNECT_MS     5000
-#define REQUEST_MS     15000
-#define ROUND_PAUSE_MS 500
+constexpr unsigned ANSWER_MAX = 64 * 1024;
+constexpr int CONNECT_MS = 5000;
+constexpr int REQUEST_MS = 15000;
+constexpr int ROUND_PAUSE_MS = 500;
 
 /* --- the answer ------------------------------------------------------------------------------- */
 

@@ -17,7 +17,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define FILE_MAX (64u * 1024)
+constexpr unsigned FILE_MAX = 64 * 1024;
 
 static void add_text(struct hasher *hasher, const char *text)
 {

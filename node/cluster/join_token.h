@@ -7,10 +7,10 @@
 
 /* Join tokens: invitations for new nodes of a cluster. */
 
-#define JOIN_TOKEN_MAX  160
-#define JOIN_SECRET_MAX 33
+constexpr int JOIN_TOKEN_MAX = 160;
+constexpr int JOIN_SECRET_MAX = 33;
 /* A token that does not expire: ten years, the lifetime of the cluster's CA. */
-#define JOIN_TOKEN_TTL_MAX_MS (3650ull * 24 * 3600 * 1000)
+constexpr uint64_t JOIN_TOKEN_TTL_MAX_MS = 3650ull * 24 * 3600 * 1000;
 
 /* A token names the cluster, identifies it by the digest of its CA, and proves the invitation by a
  * secret:

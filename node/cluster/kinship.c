@@ -9,8 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define REQUEST_MS 3000
-#define ANSWER_MAX 1024
+constexpr int REQUEST_MS = 3000;
+constexpr int ANSWER_MAX = 1024;
 
 /* The member cannot verify the certificate. But a random id is never repeated by accident, and the
  * join that the advice leads to does verify the cluster, by its token. */

@@ -11,7 +11,7 @@
 #include <limits.h>
 #include <stdio.h>
 
-#define ANSWER_MAX (128u * 1024)
+constexpr unsigned ANSWER_MAX = 128 * 1024;
 
 struct transfer {
     struct blocking *http;

@@ -14,7 +14,7 @@
  * their use, and each can be repeated after a crash. */
 
 #define MEMBER_PARTS_ASIDE "quarantine/member"
-#define MEMBER_PARTS_N     4
+constexpr int MEMBER_PARTS_N = 4;
 
 extern const char *const member_parts[MEMBER_PARTS_N];
 

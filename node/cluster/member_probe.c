@@ -13,7 +13,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define CAS_MAX (64u * 1024)
+constexpr unsigned CAS_MAX = 64 * 1024;
 
 /* Asks the member with this id, or any member for 0. The caller releases out. */
 static void ask(const struct data_state *data_state, uint64_t id, const char *address,

@@ -5,8 +5,8 @@
 #include "base/json.h"
 #include "base/password.h"
 
-#define PROOF_SIZE 32
-#define TEXT_MAX   2048
+constexpr int PROOF_SIZE = 32;
+constexpr int TEXT_MAX = 2048;
 
 /* Each part ends with a NUL, so no text has two readings. */
 static bool add_part(struct buffer *text, const json_t *part)

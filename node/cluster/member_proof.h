@@ -20,9 +20,9 @@
  * A cluster that was restored from a backup has the same keys, but another id. "cluster_proof" is a
  * second HMAC that also covers the id. Earlier versions send and check only "proof". */
 
-#define MEMBER_PROOF_PATH       "/api/v1/cluster/proof"
-#define MEMBER_PROOF_KEY_SIZE   8  /* Bytes of the key's SHA-256 in the question. */
-#define MEMBER_PROOF_NONCE_SIZE 32 /* Bytes. */
+#define MEMBER_PROOF_PATH "/api/v1/cluster/proof"
+constexpr int MEMBER_PROOF_KEY_SIZE = 8;    /* Bytes of the key's SHA-256 in the question. */
+constexpr int MEMBER_PROOF_NONCE_SIZE = 32; /* Bytes. */
 
 /* Add both proofs to an answer that has the other fields. nonce: in hex. False: they are
  * malformed. */

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LINE_MAX_SIZE 4096
+constexpr int LINE_MAX_SIZE = 4096;
 
 /* A path that does not exist stays as it is, without slashes at its end. */
 static void resolve(const char *path, char out[PATH_MAX])

@@ -30,11 +30,11 @@
  * connection, which depends only on the request's head. A connection lasts until the client ends it
  * or VISITS_MAX newer ones have come, so that idle ones cannot lock out a probe. */
 
-#define VISITS_MAX   128
-#define HANDSHAKE_MS 10000
-#define HEAD_MAX     (32u * 1024)
-#define ANSWER_MAX   (256u * 1024)
-#define TEXT_MAX     (16u * 1024)
+constexpr int VISITS_MAX = 128;
+constexpr int HANDSHAKE_MS = 10000;
+constexpr unsigned HEAD_MAX = 32 * 1024;
+constexpr unsigned ANSWER_MAX = 256 * 1024;
+constexpr unsigned TEXT_MAX = 16 * 1024;
 
 struct port {
     struct placeholder *placeholder;

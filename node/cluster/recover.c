@@ -49,11 +49,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#define PEM_MAX       (64u * 1024)
-#define REPORT_MAX    ((size_t)1 << 30)
-#define RESULT_MAX    (256u * 1024)
-#define MISSING_BATCH 1000u
-#define DIRECTORY_MAX 400u /* No node runs with a longer one. */
+constexpr unsigned PEM_MAX = 64 * 1024;
+constexpr size_t REPORT_MAX = 1 << 30;
+constexpr unsigned RESULT_MAX = 256 * 1024;
+constexpr unsigned MISSING_BATCH = 1000;
+constexpr unsigned DIRECTORY_MAX = 400; /* No node runs with a longer one. */
 
 struct recover {
     struct cluster_recovery *recovery;

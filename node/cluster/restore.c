@@ -35,7 +35,7 @@
 /* Changes the catalog by commands, as the log would. The result is written as the snapshot that the
  * new log begins with. */
 
-#define BATCH 1000u /* Blobs in one command. */
+constexpr unsigned BATCH = 1000; /* Blobs in one command. */
 
 /* --- the directory ---------------------------------------------------------------------------- */
 

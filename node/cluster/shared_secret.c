@@ -8,8 +8,8 @@
 #include "node/core/files/operator_file.h"
 #include "node/core/secret_file.h"
 
-#define TEXT_MAX 512
-#define REMEDY   "generate one with `openssl rand -hex 32`"
+constexpr int TEXT_MAX = 512;
+#define REMEDY "generate one with `openssl rand -hex 32`"
 
 enum error shared_secret_check(struct bytes secret, struct reason *why)
 {

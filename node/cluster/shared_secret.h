@@ -8,9 +8,9 @@
 /* The secret that all nodes share (join.secret_file). It never leaves a node: only values that are
  * derived from it do (docs/decisions/0068-kubernetes.md). */
 
-#define SHARED_SECRET_MIN      32
-#define SHARED_SECRET_MAX      256
-#define SHARED_SECRET_FILE_MAX ((size_t)64 * 1024)
+constexpr int SHARED_SECRET_MIN = 32;
+constexpr int SHARED_SECRET_MAX = 256;
+constexpr size_t SHARED_SECRET_FILE_MAX = 64 * 1024;
 
 struct file_copy;
 

@@ -13,10 +13,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define ANSWER_MAX 1024
+constexpr int ANSWER_MAX = 1024;
 /* Short, because a peer that is off delays every start. Without an answer, a replaced member stops
  * as soon as it reaches another, and its next start asks again. */
-#define REQUEST_MS 1000
+constexpr int REQUEST_MS = 1000;
 
 /* False: the peer gave no answer. */
 static bool ask(const char *peer, const struct node_identity *own, struct tls_expected *expected,

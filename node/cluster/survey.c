@@ -11,9 +11,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define SURVEY_MS 3000
+constexpr int SURVEY_MS = 3000;
 /* A longer path would not leave room for the rest of the refusal. */
-#define SHOWN_DIRECTORY_MAX 120
+constexpr int SHOWN_DIRECTORY_MAX = 120;
 
 void survey_address(struct member_call *call, const struct member_record *member)
 {

@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define CHANGE_MS 15000 /* The member syncs a file. */
-#define BODY_MAX  (64u * 1024)
+constexpr int CHANGE_MS = 15000; /* The member syncs a file. */
+constexpr unsigned BODY_MAX = 64 * 1024;
 
 static void tell(const struct take_over *take_over, const char *path, const json_t *body,
                  struct member_call *member)

@@ -12,7 +12,7 @@
 #include <pthread.h>
 #include <string.h>
 
-#define PLAN_MAX (64u * 1024)
+constexpr unsigned PLAN_MAX = 64 * 1024;
 
 /* Two requests must not both find that the member has no plan. The lock of the data directory keeps
  * other processes out. */

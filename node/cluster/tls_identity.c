@@ -28,8 +28,8 @@
  *
  * The new TLS identity is valid once node.crt is written. */
 
-#define TLS_IDENTITY_MAX (64u * 1024)
-#define NEXT_KEY         "node.key.next"
+constexpr unsigned TLS_IDENTITY_MAX = 64 * 1024;
+#define NEXT_KEY "node.key.next"
 
 void tls_identity_init(struct tls_identity *tls_identity)
 {

@@ -8,9 +8,9 @@
 #include "raft/consensus.h"
 #include "store/catalog/command.h"
 
-#define NAME_SIZE_MAX 512u
+constexpr unsigned NAME_SIZE_MAX = 512;
 /* In manifest.put, as described in store/catalog/repositories/manifest_commands.c. */
-#define TAGS_AT 8u
+constexpr unsigned TAGS_AT = 8;
 
 static const char *name_of(enum command_kind kind)
 {

@@ -12,7 +12,7 @@
 
 /* The file has two lines: the zone and the machine. */
 #define ZONE_FILE "zone"
-#define TEXT_MAX  (ZONE_NAME_MAX + MACHINE_NAME_MAX + 2)
+constexpr int TEXT_MAX = ZONE_NAME_MAX + MACHINE_NAME_MAX + 2;
 
 static bool parse(const char *text, struct zone_file *out)
 {

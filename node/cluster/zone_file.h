@@ -8,7 +8,7 @@
  * Kubernetes reported. A node that starts with this file keeps its member in that zone
  * (docs/decisions/0068-kubernetes.md). All functions block. */
 
-#define MACHINE_NAME_MAX 253 /* As for the name of a Node in Kubernetes. */
+constexpr int MACHINE_NAME_MAX = 253; /* As for the name of a Node in Kubernetes. */
 
 struct zone_file {
     char zone[ZONE_NAME_MAX + 1];       /* It is empty if there is no file. */

@@ -15,7 +15,7 @@ struct exchange;
 struct worker;
 
 /* Content up to this size is checked completely before its first byte is sent. */
-#define BLOB_CHECKED_MAX (1024u * 1024)
+constexpr unsigned BLOB_CHECKED_MAX = 1024 * 1024;
 
 /* Another source, used if no node has a good copy. */
 struct blob_resort {

@@ -18,7 +18,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#define FETCH_QUEUE_FULL (512u * 1024)
+constexpr unsigned FETCH_QUEUE_FULL = 512 * 1024;
 
 struct blob_fetch {
     struct blob_answer *answer;

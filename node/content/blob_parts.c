@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define HEAD_MAX 256
+constexpr int HEAD_MAX = 256;
 
 struct blob_parts {
     uint64_t size; /* The size of the whole blob, in bytes. */

@@ -12,7 +12,7 @@ struct blob_parts;
 struct blob_range;
 struct exchange;
 
-#define BLOB_PARTS_MAX 1024
+constexpr int BLOB_PARTS_MAX = 1024;
 
 /* Parse a Range header with a comma. out: the parts; NULL: answer range, a single part or the
  * whole. ERROR_RANGE: 416. */

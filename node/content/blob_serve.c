@@ -42,7 +42,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#define SMALL_MAX (16u * 1024) /* Up to this size, a copy costs less than a second packet. */
+constexpr unsigned SMALL_MAX = 16 *
+                               1024; /* Up to this size, a copy costs less than a second packet. */
 
 struct open_work {
     struct blob_answer *answer;

@@ -12,8 +12,8 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/table.h"
 
-#define ANNOTATION     "org.opencontainers.image.created"
-#define FIRST_IMAGE_MS 1356998400000ull /* 2013, the year of Docker's first release. */
+#define ANNOTATION "org.opencontainers.image.created"
+constexpr uint64_t FIRST_IMAGE_MS = 1356998400000; /* 2013, the year of Docker's first release. */
 
 bool build_time_is_credible(uint64_t time_ms, uint64_t now_ms)
 {

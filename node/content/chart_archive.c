@@ -11,8 +11,8 @@
 #define ZLIB_CONST
 #include <zlib.h>
 
-#define GZIP_WINDOW_BITS (16 + MAX_WBITS)
-#define EXTENSION_MAX    4096u /* Bytes that are read of an extended header. */
+constexpr int GZIP_WINDOW_BITS = 16 + MAX_WBITS;
+constexpr unsigned EXTENSION_MAX = 4096; /* Bytes that are read of an extended header. */
 
 struct chart_archive {
     z_stream stream;

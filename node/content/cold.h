@@ -29,7 +29,7 @@ struct cold_fetch {
 /* The sample of an object is its end, or all of a small one. It costs one request, and shows that
  * the object exists, can be read, and is not some other answer with status 200. Unless the object
  * is known to have had the right digest before, that request reads all of it and checks this. */
-#define COLD_SAMPLE_SIZE ((size_t)1024 * 1024)
+constexpr size_t COLD_SAMPLE_SIZE = 1024 * 1024;
 /* Members ask for one with GET COLD_SAMPLE_PATH DIGEST?object=NUMBER&member=ID, and &quick=1 for
  * is_quick. After a success, the status is 204 and the first header has the hash. The second one is
  * set if the object's digest was checked, which an older version does not do. */

@@ -40,7 +40,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define TARGET_MAX (128 + DIGEST_TEXT_MAX)
+constexpr int TARGET_MAX = 128 + DIGEST_TEXT_MAX;
 /* The member may have to read the whole object, as one of many on a slow link, and giving up means
  * reading it again. So this allows for 100 kB/s. A member that is down is noticed without this
  * limit, and the member itself notices a bucket that hangs. */

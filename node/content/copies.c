@@ -50,11 +50,11 @@ enum slot_state { SLOT_IDLE, SLOT_COMMITTING, SLOT_SENDING, SLOT_DONE, SLOT_FAIL
 struct copies;
 
 /* Retry, since a busy member may be silent for so long that it seems dead. */
-#define SEND_TRIES 2
+constexpr int SEND_TRIES = 2;
 /* How long to wait for the first members before others are asked, too. */
-#define HEDGE_MS 200
+constexpr int HEDGE_MS = 200;
 /* The same for a witness, which should get nothing from members that are only busy. */
-#define HEDGE_WITNESS_MS 1000
+constexpr int HEDGE_WITNESS_MS = 1000;
 
 struct slot {
     struct copies *job;

@@ -21,10 +21,10 @@ struct worker;
 /* Uploaded content of up to this many bytes is sent immediately to all members that should store
  * it. For larger content, this node sends only as many copies as the acknowledgment requires
  * while the client waits. The other members fetch their copies (node/content/fetch_call.h). */
-#define COPIES_AT_ONCE    (64u * 1024)
-#define COPIES_LATE_MAX   (32u * 1024 * 1024)
-#define COPIES_MANY       128
-#define COPIES_MANY_BYTES (32u * 1024 * 1024)
+constexpr unsigned COPIES_AT_ONCE = 64 * 1024;
+constexpr unsigned COPIES_LATE_MAX = 32 * 1024 * 1024;
+constexpr int COPIES_MANY = 128;
+constexpr unsigned COPIES_MANY_BYTES = 32 * 1024 * 1024;
 
 struct copies_options {
     struct digest digest;

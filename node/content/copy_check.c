@@ -13,7 +13,7 @@
 #include <unistd.h>
 
 /* In bytes. Between two steps, pushes and pulls get the pool's thread. */
-#define STEP_SIZE ((size_t)4 * 1024 * 1024)
+constexpr size_t STEP_SIZE = 4 * 1024 * 1024;
 
 bool copy_has_good_end(struct blob_store *blobs, const struct digest *digest, uint64_t wanted_size)
 {

@@ -20,8 +20,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define SEND_PIECE (256u * 1024)
-#define SEND_LARGE (64u * 1024) /* More is worth a connection of its own. */
+constexpr unsigned SEND_PIECE = 256 * 1024;
+constexpr unsigned SEND_LARGE = 64 * 1024; /* More is worth a connection of its own. */
 
 static void send_read(struct copy_send *send);
 

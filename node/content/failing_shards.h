@@ -12,7 +12,7 @@
 
 struct small_blob;
 
-#define FAILING_RETRY_MS 1000u
+constexpr unsigned FAILING_RETRY_MS = 1000;
 
 struct failing_shards {
     /* Private. */

@@ -10,7 +10,7 @@
 #include "store/catalog/members.h"
 #include "store/catalog/placement.h"
 
-#define CANNOT_STORE (TROUBLE_CANNOT_WRITE | TROUBLE_REPAIR_FULL | TROUBLE_NO_INODES)
+constexpr int CANNOT_STORE = TROUBLE_CANNOT_WRITE | TROUBLE_REPAIR_FULL | TROUBLE_NO_INODES;
 
 /* Returns these members as a set of bits, like those of a member's status. */
 static uint32_t set_of(const struct consensus_status *log, const uint64_t *ids, size_t n)

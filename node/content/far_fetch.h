@@ -15,7 +15,7 @@ struct blob_record;
 struct worker;
 
 /* Enough for an attempt to connect that began during the outage, the next one, and a probe. */
-#define FAR_PATIENCE_MS 10000u
+constexpr unsigned FAR_PATIENCE_MS = 10000;
 
 /* What this node has seen of the other members. It starts zeroed. */
 struct far_watch {

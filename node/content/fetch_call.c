@@ -18,8 +18,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define WAIT_MS   5000
-#define WAIT_SIZE (8u * 1024 * 1024) /* Less is fetched too quickly to be worth asking twice. */
+constexpr int WAIT_MS = 5000;
+constexpr unsigned WAIT_SIZE = 8 * 1024 *
+                               1024; /* Less is fetched too quickly to be worth asking twice. */
 
 static void call_done(struct peer_request *request, enum error, const struct reason *)
 {

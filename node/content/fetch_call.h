@@ -24,6 +24,6 @@ bool blob_is_just_pushed(struct worker *worker, const struct blob_record *blob);
 bool fetch_can_wait(struct worker *worker, const struct blob_record *blob, const uint64_t *holders,
                     size_t n);
 #define FETCH_CAN_WAIT_HEADER "Caisson-Can-Wait"
-#define FETCH_LATER           409
+constexpr int FETCH_LATER = 409;
 
 #endif

@@ -10,7 +10,7 @@
 #include <ctype.h>
 #include <string.h>
 
-#define VALUES_MAX 20000u
+constexpr unsigned VALUES_MAX = 20000;
 
 static void config_note(struct first_image *image, const struct reference *reference)
 {

@@ -13,7 +13,7 @@ struct catalog_txn;
 struct manifest;
 
 /* Image configs are small, but some build tools list every file in them. */
-#define IMAGE_CONFIG_MAX (1024u * 1024)
+constexpr unsigned IMAGE_CONFIG_MAX = 1024 * 1024;
 
 struct first_image {
     /* The annotations of an index's image, or empty. They are borrowed from the transaction. */

@@ -40,14 +40,14 @@
 
 #include <stdlib.h>
 
-#define TICK_MS 100u
+constexpr unsigned TICK_MS = 100;
 /* After a sync of the whole file system: the more files share one, the less each costs. */
-#define BUSY_MS     500u
-#define RETRY_MS    1000u
-#define ROUND_FILES 4096u
-#define ROUND_BYTES (8u * 1024 * 1024)
+constexpr unsigned BUSY_MS = 500;
+constexpr unsigned RETRY_MS = 1000;
+constexpr unsigned ROUND_FILES = 4096;
+constexpr unsigned ROUND_BYTES = 8 * 1024 * 1024;
 /* Digests in one command, which holds up all others while it is applied. */
-#define REPORT_MAX 256u
+constexpr unsigned REPORT_MAX = 256;
 
 /* The pool has it until written_cb(). */
 struct round {

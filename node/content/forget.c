@@ -22,9 +22,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define FORGET_TICK_MS 1000
+constexpr int FORGET_TICK_MS = 1000;
 /* Waiting at most; the oldest ones are then left to the member's file deleter. */
-#define FORGET_MAX 1000
+constexpr int FORGET_MAX = 1000;
 
 struct forgets {
     struct list waiting; /* Oldest first. */

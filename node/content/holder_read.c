@@ -9,7 +9,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define REFUSAL_READ (64 * 1024) /* Limit for reading the body of a refusal. */
+constexpr int REFUSAL_READ = 64 * 1024; /* Limit for reading the body of a refusal. */
 
 static void ask_next(struct holder_read *read);
 

@@ -12,7 +12,7 @@
 
 struct digest;
 
-#define HOLDER_NOTES_MAX 4096
+constexpr int HOLDER_NOTES_MAX = 4096;
 
 struct holder_updates {
     /* Private. */

@@ -13,7 +13,8 @@
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/wanted_copies.h"
 
-#define USERS_MAX 16u /* The most repositories with the image that are read for one name. */
+constexpr unsigned USERS_MAX =
+    16; /* The most repositories with the image that are read for one name. */
 
 void version_choice_add(struct version_choice *choice, struct bytes tag)
 {

@@ -10,7 +10,8 @@
 
 #include <stdlib.h>
 
-#define CONTENT_MAX (64u * 1024) /* Larger manifests are not kept, to bound the memory. */
+constexpr unsigned CONTENT_MAX = 64 *
+                                 1024; /* Larger manifests are not kept, to bound the memory. */
 
 struct last_manifest {
     struct digest digest; /* algorithm 0: none yet. */

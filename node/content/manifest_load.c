@@ -34,8 +34,8 @@
 
 /* --- the cache -------------------------------------------------------------------------------- */
 
-#define READS_MAX  16 /* Concurrent reads, each with up to MANIFEST_SIZE_MAX in memory. */
-#define CACHED_MAX (2 * CACHE_MIB) /* Larger content would evict too much else. */
+constexpr int READS_MAX = 16; /* Concurrent reads, each with up to MANIFEST_SIZE_MAX in memory. */
+constexpr size_t CACHED_MAX = 2 * CACHE_MIB; /* Larger content would evict too much else. */
 
 /* The cache takes up to 16 MiB of the memory for caches, for each thread that serves clients. */
 static struct cache_kind manifests = {

@@ -14,11 +14,11 @@
 
 struct reference;
 
-#define MEDIA_TYPE_MAX 255
+constexpr int MEDIA_TYPE_MAX = 255;
 /* The limit for annotations in the catalog. Those of a manifest with a subject are part of the
  * referrers list, so larger ones are refused; for other manifests they are left out
  * (ANNOTATIONS_LEFT_OUT). */
-#define ANNOTATIONS_SIZE_MAX (128u * 1024)
+constexpr unsigned ANNOTATIONS_SIZE_MAX = 128 * 1024;
 
 struct manifest {
     char media_type[MEDIA_TYPE_MAX + 1];

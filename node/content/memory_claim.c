@@ -5,7 +5,7 @@
 
 #include <malloc.h>
 
-#define GIVEN_BACK_MIN ((size_t)16 * 1024 * 1024)
+constexpr size_t GIVEN_BACK_MIN = 16 * 1024 * 1024;
 
 static void granted_cb(struct background_job *job)
 {

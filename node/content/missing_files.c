@@ -12,7 +12,7 @@
 
 #include <stdlib.h>
 
-#define RECORDS_MAX 20000u /* For one page, if the member holds few of them. */
+constexpr unsigned RECORDS_MAX = 20000; /* For one page, if the member holds few of them. */
 
 static void list_held(struct missing_files *search, uint64_t sizes[MISSING_FILES_PAGE])
 {

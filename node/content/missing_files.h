@@ -14,7 +14,7 @@
 struct blob_store;
 struct catalog;
 
-#define MISSING_FILES_PAGE 4096u /* The files that one page examines at most. */
+constexpr unsigned MISSING_FILES_PAGE = 4096; /* The files that one page examines at most. */
 
 struct missing_files {
     struct catalog *catalog;

@@ -29,7 +29,7 @@
  * The table and the counts belong to one worker's loop. Threads of the pool check chunks of a blob
  * that its reader holds: they write only is_bad and checked_ms. */
 
-#define TICK_MS 1000 /* An idle blob is closed at the second tick. */
+constexpr int TICK_MS = 1000; /* An idle blob is closed at the second tick. */
 
 struct open_blobs {
     uv_timer_t timer; /* Runs while blobs are idle. */

@@ -19,7 +19,7 @@ struct digest;
 struct open_blob;
 struct open_blobs;
 
-#define OPEN_BLOB_TRUST_MS 1000
+constexpr int OPEN_BLOB_TRUST_MS = 1000;
 
 /* max: open files. Release all blobs before the close, and run the loop after it. */
 struct open_blobs *open_blobs_open(uv_loop_t *loop, unsigned max);

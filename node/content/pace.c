@@ -1,8 +1,8 @@
 #include "node/content/pace.h"
 
-#define FREE_CHANGES 2u /* Enough to try each of three holders. */
-#define USELESS_MAX  3u
-#define SOON_S       10u /* A transfer that ends within this time is left alone. */
+constexpr unsigned FREE_CHANGES = 2; /* Enough to try each of three holders. */
+constexpr unsigned USELESS_MAX = 3;
+constexpr unsigned SOON_S = 10; /* A transfer that ends within this time is left alone. */
 
 void pace_count(struct pace *pace, uint64_t now_ms, uint64_t bytes)
 {

@@ -9,13 +9,13 @@
  * or from another source. A link may simply be slow. So after two changes, the rate counts as
  * normal until it falls to a quarter. The wait for a first byte is left to timeouts. Pure. */
 
-#define PACE_WINDOW_MS 5000u
-#define PACE_SILENT_MS 10000u
+constexpr unsigned PACE_WINDOW_MS = 5000;
+constexpr unsigned PACE_SILENT_MS = 10000;
 /* In bytes per second: the rate below which another source is tried, the one below which a new
  * connection to the same source is, and the one that is useless. */
-#define PACE_OTHER_SOURCE (1024u * 1024)
-#define PACE_SAME_SOURCE  (16u * 1024)
-#define PACE_USELESS      1024u
+constexpr unsigned PACE_OTHER_SOURCE = 1024 * 1024;
+constexpr unsigned PACE_SAME_SOURCE = 16 * 1024;
+constexpr unsigned PACE_USELESS = 1024;
 /* A format for the name of the source and the rate. */
 #define PACE_TEXT "%s sends only %" PRIu64 " bytes per second"
 

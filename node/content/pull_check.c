@@ -37,10 +37,11 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define LANES     8
-#define BATCH_MAX 2048 /* Files of one job. Between two jobs, pushes and pulls get the thread. */
+constexpr int LANES = 8;
+constexpr int BATCH_MAX =
+    2048; /* Files of one job. Between two jobs, pushes and pulls get the thread. */
 /* In bytes. Once this much was compared with its sums, only the last byte of a file is read. */
-#define COMPARED_MAX ((uint64_t)128 * 1024 * 1024)
+constexpr uint64_t COMPARED_MAX = 128 * 1024 * 1024;
 
 struct file {
     struct digest digest;

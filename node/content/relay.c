@@ -36,11 +36,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define RELAY_TICK_MS 100
-#define RELAY_HELD_MS 1000 /* A member that keeps a client waiting for so long is slow. */
-#define CATCH_UP      32u
+constexpr int RELAY_TICK_MS = 100;
+constexpr int RELAY_HELD_MS = 1000; /* A member that keeps a client waiting for so long is slow. */
+constexpr unsigned CATCH_UP = 32;
 /* A smaller upload is soon copied at its end, so it gets no further targets. */
-#define REPLACED_FROM ((uint64_t)16 * 1024 * 1024)
+constexpr uint64_t REPLACED_FROM = 16 * 1024 * 1024;
 
 enum lane_state { LANE_OPEN, LANE_ENDED, LANE_DONE, LANE_DROPPED };
 

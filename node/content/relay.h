@@ -13,9 +13,9 @@ struct relay;
 struct session;
 struct worker;
 
-#define RELAY_FULL (1024u * 1024)
+constexpr unsigned RELAY_FULL = 1024 * 1024;
 /* How long a target may stall, unless it has earned more (PEER_PATIENCE_MS). */
-#define RELAY_SILENT_MS 3000
+constexpr int RELAY_SILENT_MS = 3000;
 
 struct relay_events {
     /* The result of relay_is_full() may have changed. */

@@ -14,11 +14,11 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#define AT_ONCE  16u
-#define SCAN_MAX 4096u /* Records examined in one turn of the loop. */
+constexpr unsigned AT_ONCE = 16;
+constexpr unsigned SCAN_MAX = 4096; /* Records examined in one turn of the loop. */
 /* Somebody waits, and hashing a whole disk takes hours. After this time the checks are quick ones,
  * and a removal that is going to be refused looks for no more bad copies. */
-#define THOROUGH_MS 20000u
+constexpr unsigned THOROUGH_MS = 20000;
 
 struct removal_check {
     struct removal_check_options options;

@@ -57,13 +57,13 @@
 #include <stdlib.h>
 #include <uv.h>
 
-#define REPAIR_TICK_MS     250
-#define REPAIR_QUEUE_MAX   256 /* Blobs waiting for a fetch. */
-#define REPAIR_FETCHES_MAX 16
-#define REPAIR_COUNT_MS    1000
-#define REPAIR_RETRY_MS    5000 /* Pause after a failed fetch. */
+constexpr int REPAIR_TICK_MS = 250;
+constexpr int REPAIR_QUEUE_MAX = 256; /* Blobs waiting for a fetch. */
+constexpr int REPAIR_FETCHES_MAX = 16;
+constexpr int REPAIR_COUNT_MS = 1000;
+constexpr int REPAIR_RETRY_MS = 5000; /* Pause after a failed fetch. */
 /* Content to move at a time, so that content without enough copies does not wait long behind it. */
-#define MOVE_QUEUE_BYTES (32u * 1024 * 1024)
+constexpr unsigned MOVE_QUEUE_BYTES = 32 * 1024 * 1024;
 
 struct want {
     struct list link;

@@ -13,8 +13,8 @@ struct digest;
 struct repair;
 struct worker;
 
-#define REPAIR_BATCH_MAX     256
-#define REPAIR_AFTER_PUSH_MS 500
+constexpr int REPAIR_BATCH_MAX = 256;
+constexpr int REPAIR_AFTER_PUSH_MS = 500;
 
 struct repair_options {
     struct worker *worker;

@@ -16,8 +16,8 @@
 
 #include <inttypes.h>
 
-#define COUNT_MAX 1000u /* Each blob costs a look into the catalog. */
-#define STUCK_MS  120000u
+constexpr unsigned COUNT_MAX = 1000; /* Each blob costs a look into the catalog. */
+constexpr unsigned STUCK_MS = 120000;
 
 void repair_backlog_init(struct repair_backlog *backlog, struct worker *worker)
 {

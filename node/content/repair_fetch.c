@@ -40,7 +40,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define FETCH_PENDING_MAX (4 * PIECE_SIZE)
+constexpr unsigned FETCH_PENDING_MAX = 4 * PIECE_SIZE;
 
 struct verify_work {
     uv_work_t work;

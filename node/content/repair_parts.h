@@ -11,7 +11,7 @@
 
 struct upload;
 
-#define REPAIR_PARTS_MAX 32
+constexpr int REPAIR_PARTS_MAX = 32;
 
 struct repair_parts {
     uv_loop_t *loop; /* Set by the owner. Files are removed in its pool; NULL removes at once. */

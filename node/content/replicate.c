@@ -66,8 +66,8 @@ static void copies_of(struct worker *worker, struct replicate *request, struct b
  * So run a few jobs at a time, each with many of the waiting checks: more than one job, in case the
  * disk is slow. Pushes of the same content that follow each other in a job share one check. It
  * begins after all of them have arrived, so it finds whatever a check of their own would find. */
-#define HELD_JOBS       4u
-#define HELD_CHECKS_MAX 64u /* Per job. */
+constexpr unsigned HELD_JOBS = 4;
+constexpr unsigned HELD_CHECKS_MAX = 64; /* Per job. */
 
 struct held_job {
     struct pool_work work;

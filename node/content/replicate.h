@@ -13,10 +13,10 @@ struct digest;
 struct replicate;
 struct worker;
 
-#define REPLICATE_SIZE_MAX (4u * 1024 * 1024)
+constexpr unsigned REPLICATE_SIZE_MAX = 4 * 1024 * 1024;
 /* Only the findings of a scan may be larger, up to this size. */
-#define REPLICATE_LARGE_MAX ((size_t)32 * 1024 * 1024)
-#define REPLICATE_HOLDERS   16
+constexpr size_t REPLICATE_LARGE_MAX = 32 * 1024 * 1024;
+constexpr int REPLICATE_HOLDERS = 16;
 /* OK: enough members have it durably. Propose the holders in the request; the log already knows the
  * others. ERROR_UNAVAILABLE (why has the number of copies), ERROR_FULL, ERROR_IO, ERROR_DIGEST. */
 typedef void (*replicate_cb)(struct replicate *request, enum error error, const struct reason *why);

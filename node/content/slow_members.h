@@ -7,7 +7,7 @@
 
 /* Members that recently delayed uploads through this worker, and their speed. Pure. */
 
-#define SLOW_MEMBER_MS 60000u /* Meaning of "recently". */
+constexpr unsigned SLOW_MEMBER_MS = 60000; /* Meaning of "recently". */
 
 struct slow_members {
     /* Private. */

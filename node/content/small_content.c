@@ -18,7 +18,7 @@
 
 /* Members keep their log in memory until a snapshot replaces it, and those of a large catalog are
  * rare. */
-#define UNSAVED_BYTES_MAX (64u * 1024 * 1024)
+constexpr unsigned UNSAVED_BYTES_MAX = 64 * 1024 * 1024;
 
 /* Content that has files already takes the other way, which checks them. So does that of
  * repositories which want more copies or zones than the log gives, or only one copy, which needs

@@ -5,7 +5,7 @@
 
 /* Bytes per second over the last seconds, from samples of a counter. Pure. */
 
-#define TRANSFER_RATE_SAMPLES 8
+constexpr int TRANSFER_RATE_SAMPLES = 8;
 
 struct transfer_rate {
     /* Private. */
@@ -19,7 +19,7 @@ uint64_t transfer_rate_of(const struct transfer_rate *rate, uint64_t now_ms);
 /* A rate limit that several transfers share. After taking bytes, a transfer must check whether to
  * wait, and then again at least twice in TRANSFER_AHEAD_MS. */
 
-#define TRANSFER_AHEAD_MS 500u
+constexpr unsigned TRANSFER_AHEAD_MS = 500;
 
 struct transfer_limit {
     uint64_t bytes_per_second; /* 0: unlimited. */

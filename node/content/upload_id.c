@@ -24,13 +24,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#define TIME_AT     17
-#define TIME_DIGITS 8
-#define MAC_AT      35
-#define KIND_AT     (UPLOAD_UUID_SIZE - 1)
-#define MAC_DIGITS  (KIND_AT - MAC_AT)
-#define MOVABLE     '0'
-#define FIXED       '1'
+constexpr int TIME_AT = 17;
+constexpr int TIME_DIGITS = 8;
+constexpr int MAC_AT = 35;
+constexpr int KIND_AT = UPLOAD_UUID_SIZE - 1;
+constexpr int MAC_DIGITS = KIND_AT - MAC_AT;
+constexpr char MOVABLE = '0';
+constexpr char FIXED = '1';
 
 struct upload_id upload_id_random(uint64_t member)
 {

@@ -18,7 +18,7 @@
 
 struct worker;
 
-#define UPLOAD_UUID_SIZE 49
+constexpr int UPLOAD_UUID_SIZE = 49;
 
 struct upload_id {
     char text[UPLOAD_UUID_SIZE + 1];

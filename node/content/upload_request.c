@@ -34,7 +34,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#define QUOTA_STEP (8u * 1024 * 1024)
+constexpr unsigned QUOTA_STEP = 8 * 1024 * 1024;
 
 static void upload_request_next(struct upload_request *request);
 

@@ -20,7 +20,7 @@ struct session;
 struct upload_request;
 struct worker;
 
-#define UPLOAD_PENDING_MAX (4 * PIECE_SIZE)
+constexpr unsigned UPLOAD_PENDING_MAX = 4 * PIECE_SIZE;
 typedef void (*upload_request_cb)(struct upload_request *request);
 
 struct upload_request {

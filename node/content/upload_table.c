@@ -17,9 +17,9 @@
 #include <stdlib.h>
 
 /* Dropped for each new upload, so that no request has to drop all of them. */
-#define DROPPED_AT_ONCE 2
+constexpr int DROPPED_AT_ONCE = 2;
 /* The most unfinished uploads of one user, as a multiple of uploads->per_actor. */
-#define OPEN_FACTOR 10u
+constexpr unsigned OPEN_FACTOR = 10;
 
 struct session *session_make(struct uploads *uploads, const char *uuid, struct bytes repository,
                              struct bytes actor)

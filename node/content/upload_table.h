@@ -16,7 +16,7 @@
 
 struct blob_store;
 
-#define UPLOADS_FORGOTTEN 256
+constexpr int UPLOADS_FORGOTTEN = 256;
 
 struct uploads {
     struct blob_store *blobs;

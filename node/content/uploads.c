@@ -26,10 +26,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SWEEP_MS          10000
-#define UPLOADS_TOTAL_MAX 10000
-#define FINISHED_MAX      1000 /* Clients repeat a PUT soon or never. */
-#define STREAMING_MS      250  /* Longer than a client's pause between two layers. */
+constexpr int SWEEP_MS = 10000;
+constexpr int UPLOADS_TOTAL_MAX = 10000;
+constexpr int FINISHED_MAX = 1000; /* Clients repeat a PUT soon or never. */
+constexpr int STREAMING_MS = 250;  /* Longer than a client's pause between two layers. */
 
 /* Call with the lock held. The session is no longer open: move it to the finished ones. If there
  * are too many, the oldest is unlinked and returned, to be freed. */

@@ -22,23 +22,23 @@ struct upload_account;
 struct uploads;
 struct worker;
 
-#define UPLOAD_TARGETS_MAX       8
+constexpr int UPLOAD_TARGETS_MAX = 8;
 #define UPLOAD_USER_HEADER       "X-Caisson-Uploader" /* The user who owns the upload. */
 #define UPLOAD_REPOSITORY_HEADER "X-Caisson-Upload-Repository"
 #define UPLOAD_PRESENCE_HEADER   "X-Caisson-Upload-Presence"  /* enum upload_presence */
 #define UPLOAD_ALGORITHM_HEADER  "X-Caisson-Upload-Algorithm" /* Sent with a hand-over. */
-#define UPLOADS_PER_ACTOR        100
-#define UPLOADS_IDLE_MS          (60u * 60 * 1000)
-#define UPLOADS_ABANDONED_MS     (60u * 1000)
-#define UPLOADS_FINISHED_MS      (10u * 60 * 1000)
-#define UPLOADS_FREE_MIN         (256u * 1024 * 1024)
-#define UPLOADS_NOTE_MAX         288
+constexpr int UPLOADS_PER_ACTOR = 100;
+constexpr unsigned UPLOADS_IDLE_MS = 60 * 60 * 1000;
+constexpr unsigned UPLOADS_ABANDONED_MS = 60 * 1000;
+constexpr unsigned UPLOADS_FINISHED_MS = 10 * 60 * 1000;
+constexpr unsigned UPLOADS_FREE_MIN = 256 * 1024 * 1024;
+constexpr int UPLOADS_NOTE_MAX = 288;
 /* The bytes above free_min that content from other registries must leave free for uploads. */
 #define UPLOADS_ROOM(free_min) ((free_min) / 4)
 /* The number of bytes that may be kept in memory for one upload, and for all uploads on this
  * node. */
-#define UPLOAD_KEPT_MAX  (1024u * 1024)
-#define UPLOADS_KEPT_MAX (64u * 1024 * 1024)
+constexpr unsigned UPLOAD_KEPT_MAX = 1024 * 1024;
+constexpr unsigned UPLOADS_KEPT_MAX = 64 * 1024 * 1024;
 
 struct uploads_options {
     uv_loop_t *loop; /* The loop on which idle sessions are removed. */

@@ -22,10 +22,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#define LIST_VERSION   1u
-#define LIST_SIZE_MAX  (32u * 1024 * 1024)
-#define SESSION_FIELDS 12u
-#define TEXT_MAX       4096u
+constexpr unsigned LIST_VERSION = 1;
+constexpr unsigned LIST_SIZE_MAX = 32 * 1024 * 1024;
+constexpr unsigned SESSION_FIELDS = 12;
+constexpr unsigned TEXT_MAX = 4096;
 
 /* --- saving ----------------------------------------------------------------------------------- */
 
@@ -317,7 +317,7 @@ void uploads_return(struct uploads *uploads)
 
 /* Clients send the next request of an upload at once. A longer pause would let every abandoned
  * upload delay the stop. */
-#define NEXT_REQUEST_MS 2000u
+constexpr unsigned NEXT_REQUEST_MS = 2000;
 
 void uploads_await(struct uploads *uploads)
 {

@@ -10,7 +10,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#define BACKLOG 128
+constexpr int BACKLOG = 128;
 
 static_assert(ADMIN_SOCKET_PATH_MAX == sizeof((struct sockaddr_un){}.sun_path),
               "the path must fit into a socket address");

@@ -9,8 +9,8 @@
  * without a login (docs/decisions/0007-open-on-loopback.md). Only root and the node's user can
  * connect to it, and only they can put a socket in its place. It speaks HTTP without TLS. */
 
-#define ADMIN_SOCKET_FILE     "admin.sock"
-#define ADMIN_SOCKET_PATH_MAX 108
+#define ADMIN_SOCKET_FILE "admin.sock"
+constexpr int ADMIN_SOCKET_PATH_MAX = 108;
 
 /* Writes a path of the socket that fits into a socket address. For a data directory with a long
  * path, this leaves a descriptor open until the process ends. False, with errno: that directory

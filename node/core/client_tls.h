@@ -35,7 +35,7 @@ enum client_tls_when {
     CLIENT_TLS_SETTLED,
 };
 
-#define CLIENT_TLS_PEM_MAX ((size_t)1024 * 1024)
+constexpr size_t CLIENT_TLS_PEM_MAX = 1024 * 1024;
 
 /* The content of the two files. The key is read only if the certificate could be. */
 struct client_tls_pair {

@@ -18,7 +18,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define FILE_MAX ((size_t)1024 * 1024)
+constexpr size_t FILE_MAX = 1024 * 1024;
 
 void config_init(struct config *config)
 {

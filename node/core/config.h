@@ -14,8 +14,8 @@
 
 #define INSTALLED_CONFIG "/etc/caisson/caisson.yaml" /* The file of the package. */
 
-#define CONFIG_TEXT_MAX 256
-#define CONFIG_LIST_MAX 16
+constexpr int CONFIG_TEXT_MAX = 256;
+constexpr int CONFIG_LIST_MAX = 16;
 
 /* Which anonymous callers may do everything. */
 enum open_access {

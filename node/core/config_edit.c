@@ -10,7 +10,7 @@
 /* libyaml reports the exact position of a value, whatever its quotes and number of lines, so that
  * only those bytes are replaced. It counts characters, starting after the byte order mark. */
 
-#define MARK_SIZE 3 /* EF BB BF. */
+constexpr int MARK_SIZE = 3; /* EF BB BF. */
 
 /* The text to replace, and its replacement. */
 struct edit {

@@ -49,7 +49,7 @@ struct config_key {
 /* Ends with a row without a name. */
 extern const struct config_key config_keys[];
 /* For arrays with room for all rows. */
-#define CONFIG_KEYS_MAX 100
+constexpr int CONFIG_KEYS_MAX = 100;
 
 /* NULL: there is none. */
 const struct config_key *config_key_find(const char *name);

@@ -5,11 +5,11 @@
 #include <stdio.h>
 #include <sys/statvfs.h>
 
-#define LAYER_MIN        ((uint64_t)1024 * 1024)
-#define IDLE_MINUTES_MIN 5u
-#define ELECTION_MIN_MS  100u
+constexpr uint64_t LAYER_MIN = 1024 * 1024;
+constexpr unsigned IDLE_MINUTES_MIN = 5;
+constexpr unsigned ELECTION_MIN_MS = 100;
 /* A slower repair would never end; usually a unit was forgotten. */
-#define RATE_MIN 100000u
+constexpr unsigned RATE_MIN = 100000;
 
 static uint64_t disk_size(const char *directory)
 {

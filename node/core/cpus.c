@@ -15,9 +15,9 @@
  * this process's group, and /proc/self/mountinfo the place of its files: a container often sees
  * only its own group. */
 
-#define FILE_MAX   ((size_t)4 << 20) /* Hosts of containers have many mounts. */
-#define CPUS_MAX   (1u << 16)
-#define PATH_SHORT 1024
+constexpr size_t FILE_MAX = 4 << 20; /* Hosts of containers have many mounts. */
+constexpr unsigned CPUS_MAX = 1 << 16;
+constexpr int PATH_SHORT = 1024;
 
 static unsigned count_affinity(void)
 {

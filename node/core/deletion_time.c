@@ -7,11 +7,11 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/table.h"
 
-#define HOUR_MS (3600u * 1000)
+constexpr unsigned HOUR_MS = 3600 * 1000;
 /* After a start, a node needs this long to learn the others' clocks. */
-#define SETTLE_MS 3000u
+constexpr unsigned SETTLE_MS = 3000;
 /* If the clock is further ahead of the log at a start, that counts as a jump of the clock. */
-#define SILENCE_MAX_MS (24ull * HOUR_MS)
+constexpr uint64_t SILENCE_MAX_MS = 24ull * HOUR_MS;
 
 static void note(struct deletion_time *time, uint64_t steady_ms, uint64_t time_ms)
 {

@@ -25,7 +25,7 @@ uint64_t deletion_time_waits_until(const struct worker *worker);
 
 /* --- keeping it up to date -------------------------------------------------------------------- */
 
-#define DELETION_TIME_HOURS 24u
+constexpr unsigned DELETION_TIME_HOURS = 24;
 
 /* A member of struct log_time, whose lock guards it. Private; it starts as zeros. */
 struct deletion_time {

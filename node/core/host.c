@@ -8,7 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define NAME_MOST 253 /* Maximum length of a DNS name. */
+constexpr int NAME_MOST = 253; /* Maximum length of a DNS name. */
 
 static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff};
 

@@ -6,11 +6,11 @@
 #include <pthread.h>
 #include <string.h>
 
-#define SHORT_MS     (10ull * 60 * 1000)
-#define HOUR_MS      (60ull * 60 * 1000)
-#define DAY_MS       (24 * HOUR_MS)
-#define WEEK_MS      (7 * DAY_MS)
-#define LOG_EVERY_MS SHORT_MS
+constexpr uint64_t SHORT_MS = 10 * 60 * 1000;
+constexpr uint64_t HOUR_MS = 60 * 60 * 1000;
+constexpr uint64_t DAY_MS = 24 * HOUR_MS;
+constexpr uint64_t WEEK_MS = 7 * DAY_MS;
+constexpr uint64_t LOG_EVERY_MS = SHORT_MS;
 
 enum { LEADER_ONLY = 1, AWAITED = 2 };
 

@@ -3,7 +3,7 @@
 
 #include "node/core/config.h"
 
-#define LOCAL_URL_MAX 96
+constexpr int LOCAL_URL_MAX = 96;
 
 /* The URL for programs on the same machine to reach a node with this configuration:
  * "http://127.0.0.1:5000", even if it listens on all addresses, because [::1] may not exist. */

@@ -5,8 +5,8 @@
 
 /* The IP address or host name at which other machines reach this one. */
 
-#define HOST_MAX    80 /* "10.0.0.1", "[2001:db8::1]" or "node-1.example". */
-#define ADDRESS_MAX 80 /* host:port. */
+constexpr int HOST_MAX = 80;    /* "10.0.0.1", "[2001:db8::1]" or "node-1.example". */
+constexpr int ADDRESS_MAX = 80; /* host:port. */
 
 /* Check a host name or an IP address, with or without brackets. ERROR_INVALID. */
 enum error own_address_parse(const char *text, char host[HOST_MAX], struct reason *why);

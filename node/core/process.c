@@ -12,8 +12,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define ARGUMENTS_MAX 256
-#define COMMAND_MAX   (128u * 1024)
+constexpr int ARGUMENTS_MAX = 256;
+constexpr unsigned COMMAND_MAX = 128 * 1024;
 
 /* libcurl's sockets would stay open, and their other ends would wait for nobody. */
 static void close_sockets_at_exec(void)

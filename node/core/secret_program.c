@@ -14,8 +14,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define PROGRAM_MS UINT64_C(20000)
-#define PIECE_SIZE 4096
+constexpr uint64_t PROGRAM_MS = 20000;
+constexpr int PIECE_SIZE = 4096;
 
 /* It ends when the program and its output have ended, and is freed once libuv has closed its
  * handles. */

@@ -31,7 +31,7 @@ struct traffic;      /* node/core/traffic/traffic.h; one per node. */
 struct upkeep;       /* node/content/upkeep/upkeep.h; one per node. */
 struct upstream;     /* node/remotes/upstream/upstream.h; one per node, on its first worker. */
 
-#define SENDING_CLASSES 1024
+constexpr int SENDING_CLASSES = 1024;
 
 /* The files that are being sent to one client (node/http/fair.h). */
 struct sending {

@@ -23,8 +23,8 @@ enum yaml_kind {
 
 /* Limits of a document, as if each alias were written out. A long text may have more values:
  * one for every four bytes. */
-#define YAML_VALUES_MAX 200000
-#define YAML_TEXT_MAX   ((size_t)16 * 1024 * 1024)
+constexpr int YAML_VALUES_MAX = 200000;
+constexpr size_t YAML_TEXT_MAX = 16 * 1024 * 1024;
 
 struct yaml_cost {
     size_t values; /* Keys included. */

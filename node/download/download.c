@@ -47,21 +47,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PENDING_MAX (4 * PIECE_SIZE)
+constexpr unsigned PENDING_MAX = 4 * PIECE_SIZE;
 /* Readers do not get the end of the content before its digest was checked. */
-#define TAIL_SIZE (64u * 1024)
+constexpr unsigned TAIL_SIZE = 64 * 1024;
 /* How far content that passes through may be ahead of its client. */
-#define WINDOW_SIZE (1024u * 1024)
+constexpr unsigned WINDOW_SIZE = 1024 * 1024;
 /* If at least this much has arrived, finish the download even without clients. */
-#define WORTH_SIZE (64u * 1024 * 1024)
+constexpr unsigned WORTH_SIZE = 64 * 1024 * 1024;
 /* How often to check for disconnected clients, and whether to store a complete blob after all. */
-#define STIR_MS 1000u
+constexpr unsigned STIR_MS = 1000;
 /* How often, and for how long, to propose a blob to a log that does not accept entries. */
-#define RECORD_MS     5000u
-#define RECORD_MAX_MS (10u * 60 * 1000)
-#define STALLED_MS    2000u
+constexpr unsigned RECORD_MS = 5000;
+constexpr unsigned RECORD_MAX_MS = 10 * 60 * 1000;
+constexpr unsigned STALLED_MS = 2000;
 /* So many of its followers' repositories are tried, before a download fails for all of them. */
-#define REPOSITORIES_MAX 4u
+constexpr unsigned REPOSITORIES_MAX = 4;
 
 static void download_next(struct download *download);
 

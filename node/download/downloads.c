@@ -32,10 +32,11 @@
 
 /* Without clients: how long a small download continues, how long the file of a stopped one is kept,
  * and how long a complete one. */
-#define GOES_ON_MS  30000u
-#define RESTS_MS    (10u * 60 * 1000)
-#define COMPLETE_MS 60000u
-#define UNKEPT_MS   3000u /* Instead of these, for an origin whose blobs are never stored. */
+constexpr unsigned GOES_ON_MS = 30000;
+constexpr unsigned RESTS_MS = 10 * 60 * 1000;
+constexpr unsigned COMPLETE_MS = 60000;
+constexpr unsigned UNKEPT_MS =
+    3000; /* Instead of these, for an origin whose blobs are never stored. */
 
 /* --- the table -------------------------------------------------------------------------------- */
 

@@ -26,9 +26,9 @@ struct growing_file;
 struct origin;
 struct worker;
 
-#define DOWNLOADS_TICK_MS 250u
+constexpr unsigned DOWNLOADS_TICK_MS = 250;
 /* The Retry-After value in seconds, if the origin provides none. */
-#define DOWNLOAD_RETRY_S 5u
+constexpr unsigned DOWNLOAD_RETRY_S = 5;
 
 /* What a follower needs from a new download. It applies if the blob is not being downloaded yet. */
 enum follow_need {

@@ -12,7 +12,7 @@
 
 #include <stdlib.h>
 
-#define READ_SIZE (256u * 1024)
+constexpr unsigned READ_SIZE = 256 * 1024;
 
 struct fetch {
     struct cold_fetch *request;

@@ -26,10 +26,10 @@
 #include <stdlib.h>
 
 /* Memory used by a client that does not read. Data that the kernel accepts at once needs none. */
-#define READ_SIZE (128u * 1024)
+constexpr unsigned READ_SIZE = 128 * 1024;
 /* A range that begins so far ahead of the download asks for an excerpt, at this interval. */
-#define AHEAD_SIZE ((uint64_t)4 * 1024 * 1024)
-#define AHEAD_MS   1000
+constexpr uint64_t AHEAD_SIZE = 4 * 1024 * 1024;
+constexpr int AHEAD_MS = 1000;
 
 struct follow {
     struct exchange *exchange;

@@ -19,9 +19,9 @@
 
 /* A quicker failure delays nobody, so it is not worth disagreeing with the other nodes about the
  * order. */
-#define SLOW_MS   2000u
-#define RETRY_MS  60000u
-#define FORGET_MS (UINT64_C(3600) * 1000) /* The remote or the member may no longer exist. */
+constexpr unsigned SLOW_MS = 2000;
+constexpr unsigned RETRY_MS = 60000;
+constexpr uint64_t FORGET_MS = 3600 * 1000; /* The remote or the member may no longer exist. */
 
 struct slow_member {
     struct list link;

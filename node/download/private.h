@@ -17,9 +17,9 @@ struct worker;
 
 /* One member's answer to another whose download began with wrong content (node/download/wrong.h):
  * the status of ERROR_DIGEST in node/http/error.c. */
-#define DOWNLOAD_WRONG_STATUS 400u
+constexpr unsigned DOWNLOAD_WRONG_STATUS = 400;
 /* The same for ERROR_IO, the member's own trouble. After it, every release asks the next member. */
-#define DOWNLOAD_TROUBLE_STATUS 500u
+constexpr unsigned DOWNLOAD_TROUBLE_STATUS = 500;
 
 struct downloads {
     struct worker *home;

@@ -7,12 +7,12 @@
 
 /* For this time after a download has begun, ranges wait for it. Those of a small layer are thus
  * verified, and the rate of a large one is known. */
-#define PATIENCE_MS 3000u
+constexpr unsigned PATIENCE_MS = 3000;
 /* Lazy pulls read small ranges, which get an excerpt. A larger one only does if it is this far
  * away. Once excerpts have cost this part of the blob, all ranges wait. */
-#define EXCERPT_SMALL_SIZE (1024u * 1024)
-#define EXCERPT_FAR_S      20u
-#define EXCERPT_PART       8u
+constexpr unsigned EXCERPT_SMALL_SIZE = 1024 * 1024;
+constexpr unsigned EXCERPT_FAR_S = 20;
+constexpr unsigned EXCERPT_PART = 8;
 
 uint64_t ranges_patience_ms(const struct download *download)
 {

@@ -14,13 +14,14 @@
 #include "store/blobs/blob_store.h"
 
 /* Limits the memory that slow clients can hold in downloads that pass through. */
-#define PASSING_MAX  256u
-#define EXCERPTS_MAX 16u /* More would take the origin's bandwidth from the shared downloads. */
+constexpr unsigned PASSING_MAX = 256;
+constexpr unsigned EXCERPTS_MAX =
+    16; /* More would take the origin's bandwidth from the shared downloads. */
 /* So many stalled clients keep their connection to the source, which loses bytes when it is cut. */
-#define STALLED_SOURCES_MAX 8u
+constexpr unsigned STALLED_SOURCES_MAX = 8;
 /* How long a client waits for an eviction, and for any room. Docker waits 30 seconds. */
-#define EVICTION_WAIT_MS 15000u
-#define ROOM_WAIT_MS     25000u
+constexpr unsigned EVICTION_WAIT_MS = 15000;
+constexpr unsigned ROOM_WAIT_MS = 25000;
 
 /* --- the disk --------------------------------------------------------------------------------- */
 

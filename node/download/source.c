@@ -37,12 +37,12 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define ERROR_BODY_MAX 4096u
+constexpr unsigned ERROR_BODY_MAX = 4096;
 /* The other member may itself wait for the origin. */
-#define MEMBER_IDLE_MS 60000u
+constexpr unsigned MEMBER_IDLE_MS = 60000;
 /* For this time after its start, this node may not know which content other members have, and they
  * may still be downloading content in its place. */
-#define RETURNED_MS (10u * 60 * 1000)
+constexpr unsigned RETURNED_MS = 10 * 60 * 1000;
 
 static void source_next(struct source *source);
 

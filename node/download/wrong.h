@@ -9,9 +9,9 @@
  * end request the rest by range, and would combine a good end with a bad beginning: they must start
  * again. Pure. */
 
-#define WRONG_MS    10000u
-#define WRONG_MAX   64u
-#define WRONG_TRIES 2u /* Downloads allowed within WRONG_MS before a pause. */
+constexpr unsigned WRONG_MS = 10000;
+constexpr unsigned WRONG_MAX = 64;
+constexpr unsigned WRONG_TRIES = 2; /* Downloads allowed within WRONG_MS before a pause. */
 
 struct wrong_digests {
     /* Private. */

@@ -11,7 +11,7 @@ struct webhook_record;
 
 /* The most work for one count, as in struct event_walk. A stored position that is further behind
  * the real one than this makes counts partial. */
-#define BACKLOG_WORK_MAX 2000u
+constexpr unsigned BACKLOG_WORK_MAX = 2000;
 
 struct backlog {
     uint64_t waiting;   /* Events that it has yet to get. */

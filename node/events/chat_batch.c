@@ -8,10 +8,11 @@
 
 #include <string.h>
 
-#define WORK_MAX  2000u /* As in struct event_walk. A chat asks at most once a second. */
-#define ALONE_MAX 3u    /* So few events get a message each. */
-#define SHOWN_MAX 3u    /* Names in a list. */
-#define TEXT_MAX  1024u
+constexpr unsigned WORK_MAX =
+    2000;                         /* As in struct event_walk. A chat asks at most once a second. */
+constexpr unsigned ALONE_MAX = 3; /* So few events get a message each. */
+constexpr unsigned SHOWN_MAX = 3; /* Names in a list. */
+constexpr unsigned TEXT_MAX = 1024;
 
 /* The vulnerabilities of a batch. Objects serve as sets, in the order of their first mention. */
 struct tally {

@@ -12,7 +12,7 @@ struct webhook_record;
  * "has_vulnerabilities". */
 #define EVENT_BATCH "events.batch"
 
-#define CHAT_BATCH_LINES_MAX 10u
+constexpr unsigned CHAT_BATCH_LINES_MAX = 10;
 
 /* Gather first, which is borrowed, and the events that follow it. The caller releases *out.
  * False: they are so few that first is sent alone. */

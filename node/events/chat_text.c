@@ -6,7 +6,7 @@
 #include <strings.h>
 
 #define NO_WIDTH "\xe2\x80\x8b" /* U+200B. */
-#define END_ROOM 16             /* For one more character, and the dots. */
+constexpr int END_ROOM = 16;    /* For one more character, and the dots. */
 
 static bool is_letter(char c)
 {

@@ -15,7 +15,7 @@ enum chat_syntax {
     CHAT_MARKDOWN, /* Mattermost's messages: entities, and backslashes. */
 };
 
-#define CHAT_TEXT_MAX 3000u /* Slack refuses a longer section. */
+constexpr unsigned CHAT_TEXT_MAX = 3000; /* Slack refuses a longer section. */
 
 /* Append one line of UTF-8 without control characters. If that would take more than CHAT_TEXT_MAX
  * bytes, it ends early, with "...". */

@@ -34,10 +34,10 @@ struct webhook_record;
 #define EVENT_DROPPED       "events.dropped"
 #define EVENT_VULNERABILITY "vulnerability.found"
 
-#define EVENT_CURSOR_SIZE     (CLUSTER_ID_DIGITS + 22)
-#define EVENT_TYPE_SIZE       64
-#define EVENT_MEDIA_TYPE_SIZE 256
-#define EVENT_SUBJECT_SIZE    400
+constexpr int EVENT_CURSOR_SIZE = CLUSTER_ID_DIGITS + 22;
+constexpr int EVENT_TYPE_SIZE = 64;
+constexpr int EVENT_MEDIA_TYPE_SIZE = 256;
+constexpr int EVENT_SUBJECT_SIZE = 400;
 
 /* An event borrows nothing, so it may outlive the transaction. Free it with event_release(). */
 struct event {

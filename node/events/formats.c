@@ -13,10 +13,10 @@
 
 #include <stdio.h>
 
-#define LINK_MAX   2048u
+constexpr unsigned LINK_MAX = 2048;
 #define LINK_TITLE "Open in Caisson"
 /* In bytes. GitHub refuses a client_payload of 64 KB or more. */
-#define PAYLOAD_MAX 60000u
+constexpr unsigned PAYLOAD_MAX = 60000;
 
 static json_t *string_of(struct bytes text)
 {

@@ -26,7 +26,7 @@ struct event_origin {
 
 /* In bytes. This is enough for the three documents of the largest audit record and the images of
  * a promotion. */
-#define WEBHOOK_BODY_MAX ((size_t)4 * 1024 * 1024)
+constexpr size_t WEBHOOK_BODY_MAX = 4 * 1024 * 1024;
 
 /* Returns the event as a CloudEvent 1.0 in structured mode. Its data is that of the event, plus
  * "registry" and "link". The caller must release the result with json_decref(). */

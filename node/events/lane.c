@@ -12,11 +12,11 @@
 #include <stdio.h>
 
 /* A chat seldom dislikes one event, and its pace leaves time to come back between two probes. */
-#define CHAT_PROBES_FROM 4u
-#define CHAT_PROBES_MAX  2u
+constexpr unsigned CHAT_PROBES_FROM = 4;
+constexpr unsigned CHAT_PROBES_MAX = 2;
 /* The position is also stored after this many unwanted audit records, because each scrape of the
  * metrics reads the events after the stored position again. */
-#define UNSTORED_RECORDS_MAX 16u
+constexpr unsigned UNSTORED_RECORDS_MAX = 16;
 
 static void drop_next(struct lane *lane)
 {

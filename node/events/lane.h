@@ -20,21 +20,22 @@
 
 struct catalog_txn;
 
-#define LANE_PAUSE_MIN_MS 1000u
-#define LANE_PAUSE_MAX_MS 300000u
-#define LANE_ASKED_MAX_MS 3600000u /* The longest pause that Retry-After can request. */
+constexpr unsigned LANE_PAUSE_MIN_MS = 1000;
+constexpr unsigned LANE_PAUSE_MAX_MS = 300000;
+constexpr unsigned LANE_ASKED_MAX_MS =
+    3600000; /* The longest pause that Retry-After can request. */
 /* A position that only passed unwanted events is stored after this many: seldom, but long before
  * the next leader would think that they were dropped. */
-#define LANE_UNSTORED_MAX 1000u
+constexpr unsigned LANE_UNSTORED_MAX = 1000;
 
-#define LANE_PROBES_MAX 100u /* After one refusal of the event whose turn it is. */
+constexpr unsigned LANE_PROBES_MAX = 100; /* After one refusal of the event whose turn it is. */
 
 /* Slack takes one message a second. Teams takes 25 in five minutes: 5 at once, and 20 more. */
-#define LANE_CHAT_GAP_MS    1000u
-#define LANE_TEAMS_BURST    5u
-#define LANE_TEAMS_EVERY_MS 15000u
+constexpr unsigned LANE_CHAT_GAP_MS = 1000;
+constexpr unsigned LANE_TEAMS_BURST = 5;
+constexpr unsigned LANE_TEAMS_EVERY_MS = 15000;
 /* The results for a new database come in over minutes. */
-#define LANE_SUMMARY_GAP_MS 10000u
+constexpr unsigned LANE_SUMMARY_GAP_MS = 10000;
 
 /* The search for an event that the receiver takes, while it refuses the one whose turn it is. */
 struct lane_search {

@@ -30,8 +30,8 @@
  *
  * Without a body or a document, the attempt only connects. */
 
-#define TIMEOUT_MS 10000u
-#define CHECK_MS   5000u
+constexpr unsigned TIMEOUT_MS = 10000;
+constexpr unsigned CHECK_MS = 5000;
 
 static const char *text_of(const struct post *post, const char *key)
 {

@@ -45,15 +45,15 @@
  *
  * Without webhooks there is no timer, and only a new webhook wakes the sender. */
 
-#define ROLE_POLL_MS 250u /* Nothing announces that this node has become the leader. */
-#define TRUST_MS     1000u
-#define PROGRESS_MS  1000u /* Between two entries of progress. */
+constexpr unsigned ROLE_POLL_MS = 250; /* Nothing announces that this node has become the leader. */
+constexpr unsigned TRUST_MS = 1000;
+constexpr unsigned PROGRESS_MS = 1000; /* Between two entries of progress. */
 /* The loop serves clients, too, so a turn has a limit for each webhook, and one that all of them
  * share (struct event_walk). */
-#define WEBHOOK_WORK 256u
-#define TURN_WORK    2048u
+constexpr unsigned WEBHOOK_WORK = 256;
+constexpr unsigned TURN_WORK = 2048;
 /* There may be thousands of entries a second, and each turn costs something for every webhook. */
-#define TURN_GAP_MS 20u
+constexpr unsigned TURN_GAP_MS = 20;
 
 struct receiver {
     struct event_sender *sender;

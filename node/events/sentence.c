@@ -12,10 +12,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define NAME_SIZE    200
-#define QUOTE_SIZE   300
-#define DIGEST_SHOWN 19 /* "sha256:" and twelve digits. */
-#define LIST_SHOWN   3
+constexpr int NAME_SIZE = 200;
+constexpr int QUOTE_SIZE = 300;
+constexpr int DIGEST_SHOWN = 19; /* "sha256:" and twelve digits. */
+constexpr int LIST_SHOWN = 3;
 
 /* {word} stands for a row of words[], or else for that member of the event's data or details. */
 struct form {

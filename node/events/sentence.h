@@ -7,8 +7,8 @@
 
 /* An event in words, for chats and terminals: "shop/web 1.4.2 waits for managers to enter prod". */
 
-#define EVENT_TYPE_PREFIX  "caisson." /* The type of each CloudEvent begins with this. */
-#define EVENT_SENTENCE_MAX 1024u
+#define EVENT_TYPE_PREFIX "caisson." /* The type of each CloudEvent begins with this. */
+constexpr unsigned EVENT_SENTENCE_MAX = 1024;
 
 /* Append what a CloudEvent of event_cloudevent() says, as one line of plain text without control
  * characters, of at most EVENT_SENTENCE_MAX bytes. Any other JSON is safe, too. */

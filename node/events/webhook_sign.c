@@ -10,7 +10,7 @@
 
 #include <stdio.h>
 
-#define MAC_SIZE 32
+constexpr int MAC_SIZE = 32;
 
 /* --- the secret ------------------------------------------------------------------------------- */
 

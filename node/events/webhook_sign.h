@@ -7,10 +7,10 @@
 
 /* Webhook signatures as defined by Standard Webhooks: HMAC-SHA256 over "id.timestamp.body". */
 
-#define WEBHOOK_SECRET_MAX    256
-#define WEBHOOK_SIGNATURE_MAX 128 /* "v1," and 44 characters of base64, once or twice. */
-#define WEBHOOK_TOKEN_SIZE    64
-#define WEBHOOK_HEADER_MAX    384 /* Also for one that has the secret itself. */
+constexpr int WEBHOOK_SECRET_MAX = 256;
+constexpr int WEBHOOK_SIGNATURE_MAX = 128; /* "v1," and 44 characters of base64, once or twice. */
+constexpr int WEBHOOK_TOKEN_SIZE = 64;
+constexpr int WEBHOOK_HEADER_MAX = 384; /* Also for one that has the secret itself. */
 
 /* The libraries of Standard Webhooks take a secret in base64, with or without the prefix "whsec_";
  * some also let a receiver use the text itself as the key. So a text without "whsec_" that is valid

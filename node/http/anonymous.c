@@ -20,7 +20,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define HOSTS_MOST (256u * 1024)
+constexpr unsigned HOSTS_MOST = 256 * 1024;
 
 static const char wrong_host[] =
     "without a login, this registry accepts only localhost and 127.0.0.1 in the Host header";

@@ -21,7 +21,7 @@
 
 /* A client that has closed its connection looks like one that has only finished sending, as netcat
  * does. So its request is dropped only if it has waited this long in the queue. */
-#define ABANDONED_MS 1000u
+constexpr unsigned ABANDONED_MS = 1000;
 
 struct exchange_job {
     struct background_job job;

@@ -29,7 +29,7 @@
 #include <string.h>
 
 /* Logins also end with time alone, so a check is repeated even if nothing was applied. */
-#define CHECK_LASTS_MS 1000
+constexpr int CHECK_LASTS_MS = 1000;
 
 /* --- the login -------------------------------------------------------------------------------- */
 

@@ -17,7 +17,7 @@
 
 #include <stdlib.h>
 
-#define CHAIN_MAX ((size_t)256 * 1024) /* PEM is longer than the form used by TLS. */
+constexpr size_t CHAIN_MAX = 256 * 1024; /* PEM is longer than the form used by TLS. */
 
 void certificate_ask(struct connection *connection)
 {

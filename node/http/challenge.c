@@ -35,7 +35,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define HOST_MAX 260
+constexpr int HOST_MAX = 260;
 /* No URL parser accepts this as a host, because the text after the colon is not a port. */
 #define PLAIN_CHALLENGE "Basic realm=\"Caisson: registry login\""
 

@@ -29,8 +29,8 @@
  * call connection_kick(). An exchange whose connection closes ends when its handler releases it. */
 
 /* Calls of drained_cb before other connections get a turn. */
-#define DRAINED_MAX 4
-#define INPUT_MAX   (4u * 1024 * 1024) /* Unused input, plus one more read. */
+constexpr int DRAINED_MAX = 4;
+constexpr unsigned INPUT_MAX = 4 * 1024 * 1024; /* Unused input, plus one more read. */
 
 static uint64_t now_ms(const struct connection *c)
 {

@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-#define NAME_MAX_ 64
+constexpr int NAME_MAX_ = 64;
 
 static void full_name(const struct exchange *exchange, const char *name, char out[NAME_MAX_])
 {

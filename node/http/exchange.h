@@ -25,11 +25,11 @@ struct exchange;
 struct tls_context;
 struct worker;
 
-#define HTTP_TARGET_MAX       (16u * 1024)
-#define HTTP_HEADERS_MAX      (32u * 1024)
-#define HTTP_HEADER_COUNT_MAX 100
-#define MANIFEST_SIZE_MAX     (4u * 1024 * 1024)
-#define API_BODY_MAX          (256u * 1024)
+constexpr unsigned HTTP_TARGET_MAX = 16 * 1024;
+constexpr unsigned HTTP_HEADERS_MAX = 32 * 1024;
+constexpr int HTTP_HEADER_COUNT_MAX = 100;
+constexpr unsigned MANIFEST_SIZE_MAX = 4 * 1024 * 1024;
+constexpr unsigned API_BODY_MAX = 256 * 1024;
 
 /* --- the request ------------------------------------------------------------------------------ */
 

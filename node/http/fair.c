@@ -15,9 +15,9 @@
 
 /* Bytes per turn if several clients are active. Sending them takes some 50 us, which is long
  * compared with a turn of the loop without them. */
-#define TURN_SHARED (128u * 1024)
-#define SHARED_MS   2000
-#define FILES_FEW   16u
+constexpr unsigned TURN_SHARED = 128 * 1024;
+constexpr int SHARED_MS = 2000;
+constexpr unsigned FILES_FEW = 16;
 
 /* A hash, at least 1. If clients share one by chance, they only have fewer turns. */
 static unsigned class_of(const struct exchange *exchange)

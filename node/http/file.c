@@ -32,16 +32,18 @@
  * the last byte. */
 
 /* The minimum to read or check at once, and the maximum to send in one turn. */
-#define WINDOW    (1024u * 1024)
-#define AHEAD_MAX (8u * WINDOW)
-#define AT_ONCE   (16u * 1024) /* Up to this size, a file is sent without waiting for a turn. */
-#define FAST_MS   50   /* A client that receives all prepared data within this time is fast. */
-#define TRUSTS_MS 1000 /* How long data read by the pool is assumed to be in the page cache. */
+constexpr unsigned WINDOW = 1024 * 1024;
+constexpr unsigned AHEAD_MAX = 8u * WINDOW;
+constexpr unsigned AT_ONCE = 16 *
+                             1024; /* Up to this size, a file is sent without waiting for a turn. */
+constexpr int FAST_MS = 50; /* A client that receives all prepared data within this time is fast. */
+constexpr int TRUSTS_MS =
+    1000; /* How long data read by the pool is assumed to be in the page cache. */
 /* Number of fast clients per worker with a buffer of one window in the kernel; the first few of
  * them get as much as Linux allows by default. */
-#define WIDE_MAX    16
-#define WIDEST_MAX  4
-#define WIDEST_SIZE (4u * WINDOW)
+constexpr int WIDE_MAX = 16;
+constexpr int WIDEST_MAX = 4;
+constexpr unsigned WIDEST_SIZE = 4u * WINDOW;
 
 struct file_send {
     struct exchange *exchange;

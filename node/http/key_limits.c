@@ -12,7 +12,7 @@
 
 #include <string.h>
 
-#define READS (HTTP_GET_ | HTTP_HEAD_)
+constexpr int READS = HTTP_GET_ | HTTP_HEAD_;
 
 /* What the limits must include for a route of the class ACCESS_LOGIN. */
 struct need {

@@ -34,17 +34,17 @@
  * (node/http/transfers.h). */
 
 #define CONNECTIONS_MAX SHARES_CAPACITY(10000)
-#define HEADER_MS       15000
-#define IDLE_MS         75000
-#define BODY_MS         60000
-#define WRITE_MS        60000
-#define CONNECT_MS      300 /* The round trip to a client on another continent. */
-#define SWEEP_MS_MIN    20
-#define SWEEP_MS_MAX    1000
-#define TELL_MS         10000
-#define BACKLOG         8192
-#define LOOK_MAX        256 /* Connections to examine for one newcomer. */
-#define BUFFERS_MAX     ((size_t)128 * 1024 * 1024)
+constexpr int HEADER_MS = 15000;
+constexpr int IDLE_MS = 75000;
+constexpr int BODY_MS = 60000;
+constexpr int WRITE_MS = 60000;
+constexpr int CONNECT_MS = 300; /* The round trip to a client on another continent. */
+constexpr int SWEEP_MS_MIN = 20;
+constexpr int SWEEP_MS_MAX = 1000;
+constexpr int TELL_MS = 10000;
+constexpr int BACKLOG = 8192;
+constexpr int LOOK_MAX = 256; /* Connections to examine for one newcomer. */
+constexpr size_t BUFFERS_MAX = 128 * 1024 * 1024;
 
 static void defaults(struct http_listener_options *options)
 {

@@ -14,9 +14,9 @@
 #include <strings.h>
 
 /* Includes method, two spaces, version and CRLF. */
-#define REQUEST_LINE_MAX (HTTP_TARGET_MAX + 32)
+constexpr unsigned REQUEST_LINE_MAX = HTTP_TARGET_MAX + 32;
 /* One Authorization header may come on top of HTTP_HEADERS_MAX: a token in base64. */
-#define AUTHORIZATION_MAX (CREDENTIALS_TOKEN_MAX / 3 * 4 + 64)
+constexpr unsigned AUTHORIZATION_MAX = CREDENTIALS_TOKEN_MAX / 3 * 4 + 64;
 
 /* --- finding the end of the head -------------------------------------------------------------- */
 
@@ -457,7 +457,7 @@ static enum error read_target(struct http_message *message, const char *prefix, 
 /* In the order of the bits of enum http_method. */
 static const char *const method_names[] = {"GET",   "HEAD",   "POST",   "PUT",
                                            "PATCH", "DELETE", "OPTIONS"};
-#define METHODS_N (sizeof method_names / sizeof method_names[0])
+constexpr size_t METHODS_N = sizeof method_names / sizeof method_names[0];
 
 const char *http_method_name(enum http_method method)
 {

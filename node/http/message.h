@@ -13,8 +13,8 @@
  * body in pieces. Refuses input that two parsers could interpret differently: bare LF, folded
  * lines, space before a colon, control bytes, two lengths. Pure: no socket, no clock. */
 
-#define HTTP_QUERY_PARAMETERS_MAX 256
-#define HTTP_TRAILERS_MAX         (8u * 1024)
+constexpr int HTTP_QUERY_PARAMETERS_MAX = 256;
+constexpr unsigned HTTP_TRAILERS_MAX = 8 * 1024;
 
 struct http_field {
     struct bytes name, value;

@@ -10,7 +10,7 @@
 #include "node/http/private.h"
 #include "node/http/response.h"
 
-#define QUOTED_MOST 100 /* Quoted part of a header in the message. */
+constexpr int QUOTED_MOST = 100; /* Quoted part of a header in the message. */
 
 /* The origin is ours if it is the Host that the browser used, unless a proxy changed that, or the
  * node's own address. X-Forwarded-Host cannot be trusted. */

@@ -38,21 +38,21 @@ struct file_send;
 struct worker;
 
 /* Unwanted body bytes to read in order to keep a connection. */
-#define DRAIN_MAX (256u * 1024)
-#define DRAIN_MS  10000
-#define LINGER_MS 5000
+constexpr unsigned DRAIN_MAX = 256 * 1024;
+constexpr int DRAIN_MS = 10000;
+constexpr int LINGER_MS = 5000;
 /* When the port closes: clients' connection pools may not notice. */
-#define IDLE_LINGER_MS   500
-#define FIRST_MS         2000          /* Wait for the first request when the port closes. */
-#define QUEUE_LOW        (256u * 1024) /* Read the next request if less than this is queued. */
-#define RESPONSE_MAX     (64u * 1024)  /* Size of a response's headers. */
-#define TLS_HANDSHAKE_MS 10000
+constexpr int IDLE_LINGER_MS = 500;
+constexpr int FIRST_MS = 2000;             /* Wait for the first request when the port closes. */
+constexpr unsigned QUEUE_LOW = 256 * 1024; /* Read the next request if less than this is queued. */
+constexpr unsigned RESPONSE_MAX = 64 * 1024; /* Size of a response's headers. */
+constexpr int TLS_HANDSHAKE_MS = 10000;
 /* Consecutive slow sweeps before a full port may close the connection. */
-#define SLOW_SWEEPS 2
-#define SLOW_BYTES  4096 /* Less progress than this in one sweep is slow. */
+constexpr int SLOW_SWEEPS = 2;
+constexpr int SLOW_BYTES = 4096; /* Less progress than this in one sweep is slow. */
 /* Only a token makes a head longer than this. Such a head may take a megabyte before anybody has
  * logged in, so a listener has room for few. */
-#define HEAD_LONG      (HTTP_TARGET_MAX + HTTP_HEADERS_MAX + 32)
+constexpr unsigned HEAD_LONG = HTTP_TARGET_MAX + HTTP_HEADERS_MAX + 32;
 #define LONG_HEADS_MAX SHARES_CAPACITY(100)
 
 struct http_listener {

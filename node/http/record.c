@@ -10,7 +10,8 @@
 
 #include <stdio.h>
 
-#define CLIENT_IS_GONE 499u /* Not an HTTP status: nginx logs it, and people know it. */
+constexpr unsigned CLIENT_IS_GONE =
+    499; /* Not an HTTP status: nginx logs it, and people know it. */
 
 /* The answer's Docker-Content-Digest header. */
 static struct bytes digest_of(const struct exchange *exchange)

@@ -39,9 +39,9 @@
 /* Answers. The handler's headers are sent between the status line and the common headers. Answers
  * are dropped if the client is gone, or was already answered. */
 
-#define VALUE_MAX    16384
-#define TOGETHER_MAX 16384 /* Head and body up to this size are sent in one write. */
-#define JSON_MAX     (STREAM_QUEUE_MAX / 2)
+constexpr int VALUE_MAX = 16384;
+constexpr int TOGETHER_MAX = 16384; /* Head and body up to this size are sent in one write. */
+constexpr unsigned JSON_MAX = STREAM_QUEUE_MAX / 2;
 
 /* Pages of other sites may not embed an answer in a frame, to make their readers click there. */
 #define NO_FRAMES "frame-ancestors 'none'"
@@ -398,7 +398,7 @@ void exchange_answer_json(struct exchange *exchange, unsigned status, json_t *va
 }
 
 /* Has room for the reason of a gate with its remedy. */
-#define MESSAGE_SIZE 4096
+constexpr int MESSAGE_SIZE = 4096;
 
 /* Many reasons come from the disk or the log, which know no remedy. */
 static void add_space_advice(char message[MESSAGE_SIZE])

@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PATH_MAX_COMPONENTS    128 /* A name of 200 bytes has at most 100 components. */
-#define PATTERN_MAX_COMPONENTS 12
+constexpr int PATH_MAX_COMPONENTS = 128; /* A name of 200 bytes has at most 100 components. */
+constexpr int PATTERN_MAX_COMPONENTS = 12;
 
 struct path {
     struct bytes components[PATH_MAX_COMPONENTS];

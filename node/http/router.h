@@ -12,7 +12,7 @@
 
 struct router;
 
-#define ROUTE_PARAMETERS_MAX 4
+constexpr int ROUTE_PARAMETERS_MAX = 4;
 
 struct route_match {
     const struct route *route;

@@ -17,8 +17,8 @@
 
 /* After the last byte of an upload, its node may have to sync a large blob or send it to another
  * node. The connection is silent meanwhile. */
-#define STORING_MS 60000u
-#define PAUSE_MS   15000u /* A client that is silent for longer has finished. */
+constexpr unsigned STORING_MS = 60000;
+constexpr unsigned PAUSE_MS = 15000; /* A client that is silent for longer has finished. */
 
 static bool is_upload(const struct exchange *exchange)
 {

@@ -13,7 +13,7 @@ struct connection;
 struct http_listener;
 
 /* A transfer has stalled when it has moved next to nothing for this long. */
-#define TRANSFER_STALL_MS 8000u
+constexpr unsigned TRANSFER_STALL_MS = 8000;
 
 /* The transfers that are making progress at one moment. */
 struct transfers {

@@ -13,7 +13,7 @@
 #include "node/http/response.h"
 
 /* An account's time in one turn. An extra turn of the loop costs less than a hundredth of it. */
-#define SLICE_NS 1000000u
+constexpr unsigned SLICE_NS = 1000000;
 
 void turns_init(struct turns *turns)
 {

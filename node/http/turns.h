@@ -18,7 +18,7 @@
 struct exchange;
 
 /* Accounts that get the same share by chance only have fewer turns. */
-#define TURN_SHARES_N 512u
+constexpr unsigned TURN_SHARES_N = 512;
 
 struct turn_account {
     uint64_t used_ns;    /* In the current turn, plus what is left over from earlier ones. */

@@ -12,7 +12,7 @@
 
 #include <stdlib.h>
 
-#define TICK_MS 1000
+constexpr int TICK_MS = 1000;
 
 struct exception_notices {
     struct worker *worker;

@@ -70,27 +70,27 @@
  * webhooks, the attachments, the receipter, the watch over remotes and the migration of scan
  * results, and frees the promoter. */
 
-#define TURN_MAX 16 /* Evaluations, commits and automatic changes of one turn, each. */
+constexpr int TURN_MAX = 16; /* Evaluations, commits and automatic changes of one turn, each. */
 /* A turn begins no further evaluation after this time. Their number alone is no limit for it: one
  * with a scan result takes a millisecond or more, and longer if the catalog's pages are on disk. */
-#define EVALUATIONS_MS 3
+constexpr int EVALUATIONS_MS = 3;
 /* Nothing announces that this node has become the leader, so the status is polled this often. */
-#define TICK_MS 500
+constexpr int TICK_MS = 500;
 /* Promotions whose evidence waits to be verified. If there is no room, the watch names them
  * again. */
-#define QUEUE_MAX 64
+constexpr int QUEUE_MAX = 64;
 /* Minimum time between two turns: there may be thousands of entries a second, and one turn handles
  * them all. */
-#define TURN_GAP_MS 20
+constexpr int TURN_GAP_MS = 20;
 /* An evaluation takes a few tenths of a millisecond, so pulls hardly notice them at this pace. */
-#define SPACING_MS 3
+constexpr int SPACING_MS = 3;
 /* Evaluations of large promotions take at most this part of the time. That also spaces their
  * commands, which a user can cause with each attachment, and which hold up apply. */
-#define LARGE_REST_FACTOR 5
+constexpr int LARGE_REST_FACTOR = 5;
 /* How long a turn waits for a check, so that promotions usually commit in their order. */
-#define CHECK_WAIT_MS 50
+constexpr int CHECK_WAIT_MS = 50;
 /* A check that takes longer than this is worth a note. */
-#define CHECK_SLOW_MS 1000
+constexpr int CHECK_SLOW_MS = 1000;
 
 /* A check of one promotion's content, and the proposal that follows from it. */
 struct attempt {

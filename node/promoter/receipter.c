@@ -38,9 +38,9 @@
  *
  * Nothing here has to survive: a new leader finds what waits in the catalog, and reviews all. */
 
-#define STEP_GAP_MS 1 /* The same loop serves clients. */
-#define RETRY_MS    1000
-#define PIECE_MAX   ((size_t)64 * 1024)
+constexpr int STEP_GAP_MS = 1; /* The same loop serves clients. */
+constexpr int RETRY_MS = 1000;
+constexpr size_t PIECE_MAX = 64 * 1024;
 
 #define MANIFEST_TYPE "application/vnd.oci.image.manifest.v1+json"
 #define CONFIG_TYPE   "application/vnd.oci.image.config.v1+json"

@@ -20,8 +20,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define ASK_TURNS 40   /* Every ten minutes, and when a member becomes the leader. */
-#define TAGS_MAX  1000 /* For one remote in one turn; the next of its kind continues there. */
+constexpr int ASK_TURNS = 40; /* Every ten minutes, and when a member becomes the leader. */
+constexpr int TAGS_MAX =
+    1000; /* For one remote in one turn; the next of its kind continues there. */
 
 /* --- lanes ------------------------------------------------------------------------------------ */
 

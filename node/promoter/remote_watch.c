@@ -43,11 +43,11 @@
  * read the catalog; every ASK_TURNS, they ask the registries, too. Proposals are remembered here,
  * and by the promotion's key in the log, so that a new leader proposes nothing twice. */
 
-#define TURN_MS       15000
-#define BUSY_MAX      8   /* Lanes at a time; the others wait. */
-#define INTERVALS_MAX 100 /* Intervals of a tag's history to read. */
-#define TRIED_MAX     4096
-#define KEY_PREFIX    "remote-"
+constexpr int TURN_MS = 15000;
+constexpr int BUSY_MAX = 8;        /* Lanes at a time; the others wait. */
+constexpr int INTERVALS_MAX = 100; /* Intervals of a tag's history to read. */
+constexpr int TRIED_MAX = 4096;
+#define KEY_PREFIX "remote-"
 
 struct remote_watch {
     struct worker *worker;

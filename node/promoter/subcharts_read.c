@@ -14,10 +14,10 @@
 #include <string.h>
 
 /* Helm refuses charts beyond these two sizes. */
-#define UNPACKED_MAX ((size_t)100 * 1024 * 1024)
-#define FILE_MAX     ((size_t)5 * 1024 * 1024)
-#define NESTING_MAX  8u /* The maximum depth of archives in archives. */
-#define FOLDER       "charts/"
+constexpr size_t UNPACKED_MAX = 100 * 1024 * 1024;
+constexpr size_t FILE_MAX = 5 * 1024 * 1024;
+constexpr unsigned NESTING_MAX = 8; /* The maximum depth of archives in archives. */
+#define FOLDER "charts/"
 
 struct reading {
     json_t *subcharts;

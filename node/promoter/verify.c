@@ -65,17 +65,17 @@
  * most LAYERS_MAX, none larger than EVIDENCE_BLOB_MAX, and LAYERS_BYTES_MAX in total. If the
  * verification needs one that was left out, the finding says so: tools add new reports at the end,
  * and gates must not decide by the old ones. */
-#define LAYERS_MAX       EVIDENCE_SIGNATURES_MAX
-#define LAYERS_BYTES_MAX ((uint64_t)64 * 1024 * 1024)
-#define FIXED_BLOBS      2 /* The evidence's manifest, and the subject. */
-#define SUBJECT_BLOB     1
-#define PROPOSING_MAX    16
+constexpr int LAYERS_MAX = EVIDENCE_SIGNATURES_MAX;
+constexpr uint64_t LAYERS_BYTES_MAX = 64 * 1024 * 1024;
+constexpr int FIXED_BLOBS = 2; /* The evidence's manifest, and the subject. */
+constexpr int SUBJECT_BLOB = 1;
+constexpr int PROPOSING_MAX = 16;
 
 /* A layer is in memory up to this many times besides its tree: as it was loaded, and in the buffers
  * of the parser or of base64. */
-#define COPIES 3u
+constexpr unsigned COPIES = 3;
 /* Bytes. The size of a chart says little, since it is compressed: each may have 5 MiB of YAML. */
-#define CHART_NEED ((size_t)256 * 1024 * 1024)
+constexpr size_t CHART_NEED = 256 * 1024 * 1024;
 
 /* The proposal of a task's result; it frees itself. */
 struct record {

@@ -46,10 +46,10 @@
  * when webhooks close; only a proposal always runs to its end. Each delivery owns its texts,
  * document and timer; delivery_closed_cb() frees them. */
 
-#define DELIVERIES_MAX 256 /* Later evaluations find the others again. */
-#define POSTING_MAX    8
-#define TURN_MS        100
-#define BACKOFF_MAX    60000u
+constexpr int DELIVERIES_MAX = 256; /* Later evaluations find the others again. */
+constexpr int POSTING_MAX = 8;
+constexpr int TURN_MS = 100;
+constexpr unsigned BACKOFF_MAX = 60000;
 
 enum delivery_state { DELIVERY_WAITS, DELIVERY_POSTS, DELIVERY_PROPOSES, DELIVERY_ENDS };
 

@@ -128,7 +128,7 @@ static bool is_held(struct exchange *exchange, const struct digest *digest)
 /* --- answers without the upstream (node/registry/unconfirmed.h) ------------------------------- */
 
 /* A little longer than a lookup waits before it gives its own cached answer. */
-#define FALLBACK_MS 3200u
+constexpr unsigned FALLBACK_MS = 3200;
 
 /* Answers a request if its lookup fails or is slow. It is embedded in the exchange's data. */
 struct fallback {

@@ -22,9 +22,9 @@
 
 #include <stdlib.h>
 
-#define LABEL             "org.opencontainers.image.revision"
-#define CONFIG_MAX        ((size_t)1024 * 1024)
-#define CONFIG_VALUES_MAX 20000
+#define LABEL "org.opencontainers.image.revision"
+constexpr size_t CONFIG_MAX = 1024 * 1024;
+constexpr int CONFIG_VALUES_MAX = 20000;
 
 struct note {
     struct exchange *exchange;

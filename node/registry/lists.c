@@ -30,13 +30,13 @@
  * there are more. Without n: all names that fit into the 4 MiB that clients accept, since not every
  * client follows a Link. */
 
-#define PAGE_NAMES_MAX 10000u
-#define PAGE_BYTES_MAX (3584u * 1024)
-#define BODY_MAX       (PAGE_BYTES_MAX + 4096)
+constexpr unsigned PAGE_NAMES_MAX = 10000;
+constexpr unsigned PAGE_BYTES_MAX = 3584 * 1024;
+constexpr unsigned BODY_MAX = PAGE_BYTES_MAX + 4096;
 
 /* Pulls use short lists, so these are read on the loop. If a page has to examine more names than
  * this, it is read in the background. */
-#define LOOP_NAMES_MAX 1000u
+constexpr unsigned LOOP_NAMES_MAX = 1000;
 
 struct page {
     struct exchange *exchange;

@@ -66,8 +66,8 @@
  *
  * The exchange owns the push. Each operation holds the exchange until its callback ends. */
 
-#define TAGS_MAX  100
-#define TRIES_MAX 100u /* Each try lets caches make room by removing some images. */
+constexpr int TAGS_MAX = 100;
+constexpr unsigned TRIES_MAX = 100; /* Each try lets caches make room by removing some images. */
 
 enum push_state {
     PUSH_READING_BODY,

@@ -11,7 +11,7 @@
 struct digest;
 struct exchange;
 
-#define MOUNT_SEARCH_MAX 1000
+constexpr int MOUNT_SEARCH_MAX = 1000;
 
 typedef void (*upload_mount_cb)(struct exchange *exchange, const struct digest *mounted);
 

@@ -24,12 +24,12 @@
  * unknown repository or digest. Pages end at about a megabyte, since annotations can be large; the
  * next page starts after the digest in the Link's "last". */
 
-#define PAGE_BYTES (1024u * 1024)
-#define BODY_MAX   (PAGE_BYTES + 1024u * 1024)
+constexpr unsigned PAGE_BYTES = 1024 * 1024;
+constexpr unsigned BODY_MAX = PAGE_BYTES + 1024u * 1024;
 #define INDEX_TYPE "application/vnd.oci.image.index.v1+json"
 
 /* If a page has to examine more referrers than this, it is read again in the background. */
-#define LOOP_REFERRERS_MAX 1000u
+constexpr unsigned LOOP_REFERRERS_MAX = 1000;
 
 struct referrers {
     struct exchange *exchange;

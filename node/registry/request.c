@@ -23,8 +23,8 @@
 
 /* Shared by the handlers of manifests: the reference in the path, and refused writes. */
 
-#define MISSING_MAX  100    /* Some clients read no more than 64 KiB of an error. */
-#define SEARCHED_MAX 200000 /* Manifests and references to search for a digest. */
+constexpr int MISSING_MAX = 100;     /* Some clients read no more than 64 KiB of an error. */
+constexpr int SEARCHED_MAX = 200000; /* Manifests and references to search for a digest. */
 
 static void answer_missing(struct exchange *exchange, const struct command_result *result)
 {

@@ -8,7 +8,7 @@
 #include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/manifests.h"
 
-#define PARTS_MAX 20000u
+constexpr unsigned PARTS_MAX = 20000;
 
 bool exchange_wants_stored(const struct exchange *exchange)
 {

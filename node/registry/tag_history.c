@@ -29,12 +29,12 @@
 /* Each interval of a tag (store/catalog/content/tags.h) gives an event "created". Its end gives
  * another event, unless the next interval begins at the same moment: the tag was moved then. */
 
-#define ENTRIES_DEFAULT 100u
-#define ENTRIES_MAX     1000u
-#define BODY_MAX        ((size_t)4 * 1024 * 1024)
-#define INDEX_TYPE      "application/vnd.oci.image.index.v1+json"
-#define MANIFEST_TYPE   "application/vnd.oci.image.manifest.v1+json"
-#define ANNOTATION      "org.opencontainers.distribution.tag."
+constexpr unsigned ENTRIES_DEFAULT = 100;
+constexpr unsigned ENTRIES_MAX = 1000;
+constexpr size_t BODY_MAX = 4 * 1024 * 1024;
+#define INDEX_TYPE    "application/vnd.oci.image.index.v1+json"
+#define MANIFEST_TYPE "application/vnd.oci.image.manifest.v1+json"
+#define ANNOTATION    "org.opencontainers.distribution.tag."
 
 struct listing {
     struct exchange *exchange;

@@ -46,7 +46,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define BATCH_SEARCHES_MAX 8u /* At a time, so that a long list does not flood a remote. */
+constexpr unsigned BATCH_SEARCHES_MAX =
+    8; /* At a time, so that a long list does not flood a remote. */
 
 struct owner_batch {
     struct exchange *exchange; /* Held until the end. */

@@ -12,7 +12,7 @@
 
 struct exchange;
 
-#define SETTLE_MS 3000u
+constexpr unsigned SETTLE_MS = 3000;
 
 /* For http_listener_options.settle. First lets this node catch up with the log, as far as the
  * request needs it, so that no handler of a route with {name} works with an old name. Also refuses

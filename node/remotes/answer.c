@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FIELDS 9u
+constexpr unsigned FIELDS = 9;
 
 struct remote_answer *remote_answer_make(void)
 {

@@ -11,10 +11,10 @@
 /* The answer to a lookup about a remote repository (node/remotes/ask.h). All callers share it, on
  * any thread, so it never changes after it was given. */
 
-#define REMOTE_TYPE_MAX    255
-#define REMOTE_WARNING_MAX 256
+constexpr int REMOTE_TYPE_MAX = 255;
+constexpr int REMOTE_WARNING_MAX = 256;
 /* Size of an answer between members, including its content. */
-#define REMOTE_ANSWER_MAX (9u * 1024 * 1024)
+constexpr unsigned REMOTE_ANSWER_MAX = 9 * 1024 * 1024;
 
 struct remote_answer {
     enum error error; /* As in node/remotes/tags.h. */

@@ -14,7 +14,7 @@ struct remote_answer;
 struct remote_ask;
 struct worker;
 
-#define REMOTE_REFERENCE_MAX 255 /* A tag, or a digest as text. */
+constexpr int REMOTE_REFERENCE_MAX = 255; /* A tag, or a digest as text. */
 
 enum remote_lookup {
     REMOTE_ASK_TAG,          /* The current digest of a tag. */
@@ -38,11 +38,11 @@ const char *remote_lookup_name(enum remote_lookup kind);
 bool remote_lookup_read(struct bytes name, enum remote_lookup *out);
 
 /* This node has been chosen to ask the upstream: do not forward the lookup. */
-#define REMOTE_ASK_DIRECT 1u
+constexpr unsigned REMOTE_ASK_DIRECT = 1;
 /* Ask the upstream even if there is a fresh answer, or the tag is configured as fixed. */
-#define REMOTE_ASK_REVALIDATE 2u
+constexpr unsigned REMOTE_ASK_REVALIDATE = 2;
 /* Nobody is waiting: do not use a cached answer just because the upstream is slow. */
-#define REMOTE_ASK_FRESH 4u
+constexpr unsigned REMOTE_ASK_FRESH = 4;
 
 /* answer is borrowed for the call; age_ms: its age. */
 typedef void (*remote_ask_cb)(struct remote_ask *ask, const struct remote_answer *answer,

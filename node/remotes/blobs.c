@@ -53,7 +53,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SHARERS_MAX 64u /* Other repositories in which a caller's permission is looked for. */
+constexpr unsigned SHARERS_MAX =
+    64; /* Other repositories in which a caller's permission is looked for. */
 
 struct blob_pull {
     struct exchange *exchange;

@@ -43,13 +43,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define LOOK_MS 60000u
+constexpr unsigned LOOK_MS = 60000;
 /* Disks fill faster than images grow old. */
-#define ROOM_MS 2000u
+constexpr unsigned ROOM_MS = 2000;
 /* The space that an eviction frees takes this long to show in the reports of all members. */
-#define SETTLE_MS 15000u
+constexpr unsigned SETTLE_MS = 15000;
 /* It shows sooner on this node's own disk. */
-#define SETTLE_HERE_MS 4000u
+constexpr unsigned SETTLE_HERE_MS = 4000;
 
 struct evictor {
     struct remotes *remotes;

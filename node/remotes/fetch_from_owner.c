@@ -31,11 +31,12 @@
 #include <stdlib.h>
 
 /* The fetch owner answers sooner, unless its upstream takes long to send a manifest. */
-#define FETCH_OWNER_IDLE_MS 60000u
-#define LISTING_IDLE_MS     600000u /* A list of repositories can have thousands of pages. */
+constexpr unsigned FETCH_OWNER_IDLE_MS = 60000;
+constexpr unsigned LISTING_IDLE_MS =
+    600000; /* A list of repositories can have thousands of pages. */
 /* After this time, two members with trouble are enough: an upstream that hangs for everybody must
  * not cost a timeout for each member. */
-#define PATIENCE_MS 20000u
+constexpr unsigned PATIENCE_MS = 20000;
 
 struct owner_fetch {
     struct lookup *lookup;

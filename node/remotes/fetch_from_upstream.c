@@ -48,9 +48,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define UNKNOWN_MS (60u * 1000)      /* How long "not found" is valid. */
-#define LIST_MS    (10u * 60 * 1000) /* How long a list is valid. */
-#define UNKEPT_MS  10000u            /* Retry after this if a manifest could not be stored. */
+constexpr unsigned UNKNOWN_MS = 60 * 1000;   /* How long "not found" is valid. */
+constexpr unsigned LIST_MS = 10 * 60 * 1000; /* How long a list is valid. */
+constexpr unsigned UNKEPT_MS = 10000; /* Retry after this if a manifest could not be stored. */
 
 struct upstream_fetch {
     struct lookup *lookup;

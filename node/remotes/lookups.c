@@ -55,12 +55,12 @@
 
 /* How long an unused lookup is kept: a tag's digest is remembered until a client requests the
  * manifest, and a list is the last resort if the upstream fails. */
-#define KEPT_MS (10u * 60 * 1000)
+constexpr unsigned KEPT_MS = 10 * 60 * 1000;
 /* How long a client waits for the upstream if there is a cached answer; with one more tick it is
  * less than 3 s. */
-#define STALE_AFTER_MS 2600u
+constexpr unsigned STALE_AFTER_MS = 2600;
 
-#define LOOKUP_BYTES_MAX (CACHE_BUDGET / 2) /* The total content of all answers. */
+constexpr size_t LOOKUP_BYTES_MAX = CACHE_BUDGET / 2; /* The total content of all answers. */
 
 struct lookups {
     struct remotes *remotes;

@@ -17,7 +17,7 @@
 struct remote_answer;
 struct remotes;
 
-#define LOOKUPS_MAX 20000u
+constexpr unsigned LOOKUPS_MAX = 20000;
 
 struct lookup {
     struct remotes *remotes;

@@ -29,8 +29,8 @@
 #include <stdlib.h>
 
 /* How long the member that sent a blob may take to report its copy to the log. */
-#define TOLD_MS   10000u
-#define SMALL_MAX ((uint64_t)256 * 1024)
+constexpr unsigned TOLD_MS = 10000;
+constexpr uint64_t SMALL_MAX = 256 * 1024;
 
 /* A source's request to the upstream. */
 struct blob_request {

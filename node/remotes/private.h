@@ -16,9 +16,9 @@ struct lookups;
 struct records;
 struct uses;
 
-#define REMOTES_TICK_MS 250u
+constexpr unsigned REMOTES_TICK_MS = 250;
 /* Default Retry-After, if the upstream gives none. */
-#define REMOTE_RETRY_S 5u
+constexpr unsigned REMOTE_RETRY_S = 5;
 
 struct remotes {
     struct worker *home;

@@ -31,8 +31,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ACTOR           BYTES_LITERAL("caisson")
-#define REFERENCES_SIZE (1024u * 1024)
+#define ACTOR BYTES_LITERAL("caisson")
+constexpr unsigned REFERENCES_SIZE = 1024 * 1024;
 
 static const struct reason no_leader = {
     "the Raft log cannot accept entries now: there is no leader"};

@@ -7,7 +7,7 @@ struct lookup;
 struct remote_answer;
 
 /* How long such an answer is served before the upstream is asked again. */
-#define STALE_MS 2000u
+constexpr unsigned STALE_MS = 2000;
 
 /* The cached answer; NULL: nothing is cached. */
 struct remote_answer *lookup_cached_answer(const struct lookup *lookup);

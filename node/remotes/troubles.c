@@ -9,8 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define NAMES_MAX ((size_t)MEMBERS_MAX * (sizeof(struct peer_name) + 2) + 16)
-#define CAUSE_MIN 80u /* So much of a cause is kept, however many names follow. */
+constexpr size_t NAMES_MAX = (size_t)MEMBERS_MAX * (sizeof(struct peer_name) + 2) + 16;
+constexpr unsigned CAUSE_MIN = 80; /* So much of a cause is kept, however many names follow. */
 
 void troubles_add(struct troubles *troubles, uint64_t member, struct remote_answer *answer_taken)
 {

@@ -28,16 +28,16 @@
 #include <string.h>
 
 /* More than a node serves between two reports; if it is full, pulls are not recorded. */
-#define USES_MAX 100000u
-#define HOUR_MS  (60u * 60 * 1000)
-#define PAUSE_MS 2000u /* Between two entries. */
-#define SOON_MS  250u  /* If one entry did not have room for all. */
+constexpr unsigned USES_MAX = 100000;
+constexpr unsigned HOUR_MS = 60 * 60 * 1000;
+constexpr unsigned PAUSE_MS = 2000; /* Between two entries. */
+constexpr unsigned SOON_MS = 250;   /* If one entry did not have room for all. */
 /* Manifests in one entry, since its apply delays all other commands. */
-#define BATCH 250u
+constexpr unsigned BATCH = 250;
 /* Remotes need the order of pulls, but retention rules only the day, so pulls from other
  * repositories are reported less often by this factor. Rules rely on PULLS_APART_MS, which is this
  * many hours. */
-#define ELSEWHERE 12u
+constexpr unsigned ELSEWHERE = 12;
 
 struct use {
     struct map_link link;

@@ -20,7 +20,7 @@ void remote_used(struct worker *worker, struct bytes repository, const struct di
 
 /* Manifests of remotes that clients got last, in no particular order: they refer to the blobs that
  * these clients need next. Call from any worker. */
-#define REMOTE_LAST 64u
+constexpr unsigned REMOTE_LAST = 64;
 void remote_last_note(struct worker *worker, const struct digest *digest);
 /* algorithm 0: none. */
 void remote_last(struct worker *worker, struct digest out[REMOTE_LAST]);

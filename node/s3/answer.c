@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CLOCK_OFF_S INT64_C(840) /* S3 allows 15 minutes. */
-#define TOKEN_MAX   4096
+constexpr int64_t CLOCK_OFF_S = 840; /* S3 allows 15 minutes. */
+constexpr int TOKEN_MAX = 4096;
 
 /* --- refusals --------------------------------------------------------------------------------- */
 

@@ -28,17 +28,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TRIES              3
-#define WAIT_MAX_MS        UINT64_C(20000)
-#define URGENT_WAIT_MAX_MS UINT64_C(1000)
-#define HEADERS_MAX        11
-#define REFUSAL_MAX        ((size_t)64 * 1024)
+constexpr int TRIES = 3;
+constexpr uint64_t WAIT_MAX_MS = 20000;
+constexpr uint64_t URGENT_WAIT_MAX_MS = 1000;
+constexpr int HEADERS_MAX = 11;
+constexpr size_t REFUSAL_MAX = 64 * 1024;
 /* A GET that has brought this much starts its tries anew. */
-#define PROGRESS_SIZE (UINT64_C(1024) * 1024)
+constexpr uint64_t PROGRESS_SIZE = 1024 * 1024;
 /* A bucket answers a write only when it is durable: it gets this many times the usual wait. */
-#define WRITE_PATIENCE 4
+constexpr int WRITE_PATIENCE = 4;
 /* Other calls end after this many tries in a row that got no answer in time. */
-#define SILENCES 2
+constexpr int SILENCES = 2;
 
 struct s3_call {
     struct list link;

@@ -17,15 +17,15 @@
 
 /* The life of keys that name no end. Each request takes its keys from the last copy of a file; the
  * earlier keys only bridge the moment in which the file is rewritten. */
-#define FILE_LIFE_MS UINT64_C(5000)
-#define LIFE_MS      (UINT64_C(20) * 60 * 1000)
+constexpr uint64_t FILE_LIFE_MS = 5000;
+constexpr uint64_t LIFE_MS = 20 * 60 * 1000;
 /* A program or service is asked at most this often; and while the old keys last, or the bucket
  * refuses all, this often. */
-#define SOON_MS   UINT64_C(1000)
-#define LATER_MS  UINT64_C(10000)
-#define PLACE_MAX 512
+constexpr uint64_t SOON_MS = 1000;
+constexpr uint64_t LATER_MS = 10000;
+constexpr int PLACE_MAX = 512;
 /* The pause between two reads of the file. */
-#define FILE_AGAIN_MS 1000
+constexpr int FILE_AGAIN_MS = 1000;
 
 struct s3_credentials {
     const struct s3_options *options;

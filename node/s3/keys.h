@@ -8,7 +8,7 @@
 /* The forms in which credentials come. Pure. Each function fails with ERROR_INVALID, and no reason
  * quotes a secret. The caller wipes out. */
 
-#define S3_KEYS_TEXT_MAX ((size_t)32 * 1024)
+constexpr size_t S3_KEYS_TEXT_MAX = 32 * 1024;
 
 struct s3_keys {
     struct sign_keys keys;

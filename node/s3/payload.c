@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define CHUNK_SIZE ((size_t)256 * 1024)
+constexpr size_t CHUNK_SIZE = 256 * 1024;
 
 struct chunk {
     uint8_t *data;

@@ -21,13 +21,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TICK_MS       250
-#define STEP_MS       10000 /* For one request, however slowly its answer comes. */
-#define RETRY_MS      3000  /* Pulls may be waiting, and a failed renewal is repeated anyway. */
-#define CODE_MAX      64
-#define TOKEN_MAX     ((size_t)20000)
-#define ROLE_NAME_MAX 128
-#define ROLES_PATH    "/latest/meta-data/iam/security-credentials/"
+constexpr int TICK_MS = 250;
+constexpr int STEP_MS = 10000; /* For one request, however slowly its answer comes. */
+constexpr int RETRY_MS = 3000; /* Pulls may be waiting, and a failed renewal is repeated anyway. */
+constexpr int CODE_MAX = 64;
+constexpr size_t TOKEN_MAX = 20000;
+constexpr int ROLE_NAME_MAX = 128;
+#define ROLES_PATH "/latest/meta-data/iam/security-credentials/"
 
 enum step { STEP_SESSION, STEP_NAME, STEP_JSON, STEP_XML };
 

@@ -10,9 +10,9 @@
 
 #include <stdlib.h>
 
-#define TICK_MS     50
-#define IDLE_MS     15000
-#define CONNECTIONS 32L /* Kept for later requests. */
+constexpr int TICK_MS = 50;
+constexpr int IDLE_MS = 15000;
+constexpr long CONNECTIONS = 32; /* Kept for later requests. */
 
 /* --- the loop --------------------------------------------------------------------------------- */
 

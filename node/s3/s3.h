@@ -17,13 +17,13 @@ struct outbound_rules;
 struct s3;
 struct s3_call;
 
-#define S3_KEY_MAX    1024 /* Bytes, as in S3. */
-#define S3_UPLOAD_MAX 1024 /* Bytes of the id of a multipart upload. */
-#define S3_ETAG_MAX   128
-#define S3_MD5_SIZE   16
-#define S3_PARTS_MAX  10000
-#define S3_PAGE_MAX   1000 /* The maximum number of entries in one page of a list. */
-#define S3_AGAIN_MS   200  /* The first wait before a retry, by default. */
+constexpr int S3_KEY_MAX = 1024;    /* Bytes, as in S3. */
+constexpr int S3_UPLOAD_MAX = 1024; /* Bytes of the id of a multipart upload. */
+constexpr int S3_ETAG_MAX = 128;
+constexpr int S3_MD5_SIZE = 16;
+constexpr int S3_PARTS_MAX = 10000;
+constexpr int S3_PAGE_MAX = 1000; /* The maximum number of entries in one page of a list. */
+constexpr int S3_AGAIN_MS = 200;  /* The first wait before a retry, by default. */
 
 /* The comments name the fields of struct s3_ask that each operation uses and, after "->", the
  * fields of struct s3_request that it sets. */

@@ -17,7 +17,7 @@
 #define NO_BODY   "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 /* The signed Content-MD5 stands for the body. */
 #define ANY_BODY "UNSIGNED-PAYLOAD"
-#define HEX_SIZE (2 * SHA256_SIZE + 1)
+constexpr int HEX_SIZE = 2 * SHA256_SIZE + 1;
 
 struct signing {
     const struct sign_request *request;

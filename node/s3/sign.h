@@ -9,9 +9,9 @@
 
 struct s3_place;
 
-#define SIGN_KEY_MAX   256
-#define SIGN_TOKEN_MAX 8192
-#define SIGN_TEXT_MAX  ((size_t)64 * 1024) /* A limit for buffers that take a URL or headers. */
+constexpr int SIGN_KEY_MAX = 256;
+constexpr int SIGN_TOKEN_MAX = 8192;
+constexpr size_t SIGN_TEXT_MAX = 64 * 1024; /* A limit for buffers that take a URL or headers. */
 
 struct sign_keys {
     char id[SIGN_KEY_MAX + 1], secret[SIGN_KEY_MAX + 1];

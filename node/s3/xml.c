@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define ATTRIBUTES_MAX 2048 /* expat keeps all attributes of a tag in memory. */
+constexpr int ATTRIBUTES_MAX = 2048; /* expat keeps all attributes of a tag in memory. */
 
 struct reader {
     XML_Parser parser;

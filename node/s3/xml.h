@@ -6,9 +6,9 @@
 
 /* The XML of buckets: expat, within limits, and without document types or entities. Pure. */
 
-#define XML_SIZE_MAX ((size_t)4 * 1024 * 1024)
-#define XML_PATH_MAX 255
-#define XML_TEXT_MAX ((size_t)16 * 1024)
+constexpr size_t XML_SIZE_MAX = 4 * 1024 * 1024;
+constexpr int XML_PATH_MAX = 255;
+constexpr size_t XML_TEXT_MAX = 16 * 1024;
 
 /* Called at the end of each element, with its path ("Error/Code") and the text since the last tag.
  * False refuses the document. */

@@ -9,12 +9,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define BUCKETS       8192u
-#define FORGET_MS     ((uint64_t)3600 * 1000) /* An absent worker is still listed for this long. */
-#define FAIR_TURN     4u
-#define TIMED_MAX     200u
-#define FIRST_SCAN_MS 10000u /* Guesses, until scans were timed. */
-#define LATER_SCAN_MS 1000u
+constexpr unsigned BUCKETS = 8192;
+constexpr uint64_t FORGET_MS = 3600 * 1000; /* An absent worker is still listed for this long. */
+constexpr unsigned FAIR_TURN = 4;
+constexpr unsigned TIMED_MAX = 200;
+constexpr unsigned FIRST_SCAN_MS = 10000; /* Guesses, until scans were timed. */
+constexpr unsigned LATER_SCAN_MS = 1000;
 
 static struct line_entry *entry_of(struct list *link)
 {

@@ -19,15 +19,14 @@
  *                            ^                              |
  *                            `-- failed, given up, expired -+--> lost, at the last expiry */
 
-#define SCAN_CLAIM_MS ((uint64_t)10 * 60 * 1000) /* The time that a worker has for its jobs. */
-#define SCAN_ABSENT_MS                                                                             \
-    ((uint64_t)10 * 60 * 1000) /* A worker that is silent for longer is gone.                      \
-                                */
-#define SCAN_TRIES 3u
+constexpr uint64_t SCAN_CLAIM_MS = 10 * 60 * 1000;  /* The time that a worker has for its jobs. */
+constexpr uint64_t SCAN_ABSENT_MS = 10 * 60 * 1000; /* A worker that is silent for longer is gone. \
+                                                     */
+constexpr unsigned SCAN_TRIES = 3;
 /* Images for each reason. A survey only counts further ones, and finds them again later. */
-#define SCAN_LINE_MAX    10000u
-#define SCAN_WORKERS_MAX 128u
-#define SCAN_ERROR_MAX   300u
+constexpr unsigned SCAN_LINE_MAX = 10000;
+constexpr unsigned SCAN_WORKERS_MAX = 128;
+constexpr unsigned SCAN_ERROR_MAX = 300;
 
 struct scan_worker {
     struct list link;

@@ -31,11 +31,11 @@
  * one more after an hour, for results that were under way when the level rose; then the job ends.
  * Other nodes than the leader wait at a row until it is migrated, so that their jobs end too. */
 
-#define IDLE_MS   1000u /* While it waits for the level or the leader. */
-#define BUSY_MS   2u    /* Leaves the loop to others. */
-#define STEP_ROWS 256u
-#define AGAIN_MS  ((uint64_t)10 * 1000)
-#define REST_MS   ((uint64_t)3600 * 1000)
+constexpr unsigned IDLE_MS = 1000; /* While it waits for the level or the leader. */
+constexpr unsigned BUSY_MS = 2;    /* Leaves the loop to others. */
+constexpr unsigned STEP_ROWS = 256;
+constexpr uint64_t AGAIN_MS = 10 * 1000;
+constexpr uint64_t REST_MS = 3600 * 1000;
 
 struct scan_migration {
     struct worker *worker;

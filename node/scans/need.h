@@ -16,8 +16,8 @@ struct catalog_txn;
 struct scan_record;
 struct scanner_record;
 
-#define SCAN_NEW_MS    ((uint64_t)24 * 3600 * 1000)
-#define SCAN_PULLED_MS ((uint64_t)30 * 24 * 3600 * 1000)
+constexpr uint64_t SCAN_NEW_MS = 24 * 3600 * 1000;
+constexpr uint64_t SCAN_PULLED_MS = (uint64_t)30 * 24 * 3600 * 1000;
 
 /* The reasons for a scan, with the most urgent first. */
 enum scan_reason {

@@ -31,18 +31,18 @@
  * changed manifests --> ask what promotions wait for --> end expired claims --> go on with surveys
  */
 
-#define IDLE_MS     1000u /* Between ticks without a scheduler. */
-#define TICK_MS     250u
-#define BUSY_MS     2u   /* Leaves the loop and the lock to others. */
-#define TURN_WORK   128u /* In manifests: for the reviews, and for each survey. */
-#define CHANGED_MAX 4096u
+constexpr unsigned IDLE_MS = 1000; /* Between ticks without a scheduler. */
+constexpr unsigned TICK_MS = 250;
+constexpr unsigned BUSY_MS = 2;     /* Leaves the loop and the lock to others. */
+constexpr unsigned TURN_WORK = 128; /* In manifests: for the reviews, and for each survey. */
+constexpr unsigned CHANGED_MAX = 4096;
 /* Results grow too old without any change, so all promotions are asked again from time to time.
  * The pause grows with their number, so that the cost of an idle node does not. */
-#define WANTED_EVERY_MS     5000u
-#define WANTED_EACH_MS      200u
-#define WANTED_EVERY_MAX_MS 60000u
+constexpr unsigned WANTED_EVERY_MS = 5000;
+constexpr unsigned WANTED_EACH_MS = 200;
+constexpr unsigned WANTED_EVERY_MAX_MS = 60000;
 /* If many promotions wait for scans, this pause for each of them lies between two passes. */
-#define WANTED_REST_MS 1u
+constexpr unsigned WANTED_REST_MS = 1;
 
 struct scan_queue {
     struct worker *worker;

@@ -14,12 +14,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SURVEY_EVERY_MS ((uint64_t)3600 * 1000)
+constexpr uint64_t SURVEY_EVERY_MS = 3600 * 1000;
 /* After a long survey, the next waits for this many times its duration. */
-#define SURVEY_REST    4u
-#define SURVEY_LONG_MS 2000u
-#define USERS_MAX      256u /* Repositories of one digest in a review; a survey finds the others. */
-#define STALE_MAX      256u /* Entries that one call may find out of date. */
+constexpr unsigned SURVEY_REST = 4;
+constexpr unsigned SURVEY_LONG_MS = 2000;
+constexpr unsigned USERS_MAX =
+    256; /* Repositories of one digest in a review; a survey finds the others. */
+constexpr unsigned STALE_MAX = 256; /* Entries that one call may find out of date. */
 
 struct scan_scheduler *scan_scheduler_open(const struct scanner_record *scanner, uint64_t now_ms)
 {

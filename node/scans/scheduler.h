@@ -21,7 +21,7 @@
 
 struct scan_wanted;
 
-#define SCAN_BATCH_MAX 50u /* Package lists for one worker at a time. */
+constexpr unsigned SCAN_BATCH_MAX = 50; /* Package lists for one worker at a time. */
 
 struct scan_survey {
     bool is_wanted, is_running, has_wrapped;

@@ -14,8 +14,8 @@ struct catalog_txn;
 struct change;
 
 /* A step begins no further promotion after this many images. */
-#define WISHES_STEP_IMAGES 16u
-#define WISHES_WORDS       256u
+constexpr unsigned WISHES_STEP_IMAGES = 16;
+constexpr unsigned WISHES_WORDS = 256;
 
 /* Start with all zeros. */
 struct scan_wishes {

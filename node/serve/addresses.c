@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TEXT_MAX 80 /* Size of the identity's addresses. */
+constexpr int TEXT_MAX = 80; /* Size of the identity's addresses. */
 
 static void put_host(const char *host, const char *listen, char address[TEXT_MAX])
 {

@@ -13,7 +13,7 @@
 
 /* Blocks of this size go back to the system when they are freed. glibc would raise the limit to the
  * 16 MiB of a password's hash, and then keep about 250 MiB after a dozen logins. */
-#define MAPPED_MIN (8 << 20)
+constexpr int MAPPED_MIN = 8 << 20;
 
 void allocators_install(void)
 {

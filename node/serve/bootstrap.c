@@ -17,7 +17,7 @@
  * refused or cannot be written, the process stops. If the log closes, the rest is left for the next
  * start. The commands are borrowed from text until bootstrap_release(). */
 
-#define BOOTSTRAP_TRY_MS 5000
+constexpr int BOOTSTRAP_TRY_MS = 5000;
 
 struct bootstrap {
     const struct cluster_files *files;

@@ -5,14 +5,14 @@
 #include <sys/resource.h>
 #include <uv.h>
 
-#define MIB ((uint64_t)1024 * 1024)
+constexpr uint64_t MIB = 1024 * 1024;
 
 /* With the lower bounds, one account's share has room for the largest request or response. */
-#define BODIES_MIN  (32 * MIB)
-#define BODIES_MAX  (128 * MIB) /* For each worker. */
-#define ANSWERS_MIN (10 * MIB)
-#define ANSWERS_MAX (256 * MIB)
-#define SHARES_MAX  (2048 * MIB) /* base/shares.h counts in 32 bits. */
+constexpr uint64_t BODIES_MIN = 32 * MIB;
+constexpr uint64_t BODIES_MAX = 128 * MIB; /* For each worker. */
+constexpr uint64_t ANSWERS_MIN = 10 * MIB;
+constexpr uint64_t ANSWERS_MAX = 256 * MIB;
+constexpr uint64_t SHARES_MAX = 2048 * MIB; /* base/shares.h counts in 32 bits. */
 
 static uint64_t smaller(uint64_t a, uint64_t b)
 {

@@ -30,9 +30,10 @@
  * package shows at once. Anybody may ask, so the requests of a worker share one look, and its
  * downloads one descriptor: they can fill neither the queue nor the table of open files. */
 
-#define WAITING_MAX 1024 /* Requests for one look, which takes long only if the disk hangs. */
-#define PIECE_SIZE  (64u * 1024)
-#define COARSE_S    2 /* Two changes within this time may give a file the same timestamps. */
+constexpr int WAITING_MAX =
+    1024; /* Requests for one look, which takes long only if the disk hangs. */
+constexpr unsigned PIECE_SIZE = 64 * 1024;
+constexpr int COARSE_S = 2; /* Two changes within this time may give a file the same timestamps. */
 
 static const struct {
     const char *name, *uname; /* As in Debian and OCI, and as `uname -m` prints it. */

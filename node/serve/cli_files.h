@@ -10,7 +10,7 @@
 /* Serves the static builds of the command line from cli_dir, without a login: /cli/linux-ARCH and
  * /cli/linux-ARCH.sha256 (docs/install/command-line.md). */
 
-#define CLI_ARCHITECTURES 2
+constexpr int CLI_ARCHITECTURES = 2;
 
 struct cli_look;
 struct cli_open;

@@ -6,12 +6,12 @@
 
 #include <sys/resource.h>
 
-#define LIMIT_WANTED    65536
-#define OWN_FILES       256 /* For log, catalog, staging, connections to peers. */
-#define WORKER_FILES    13  /* For the loop and the listeners of each worker. */
-#define DOWNLOADS_MAX   256
+constexpr int LIMIT_WANTED = 65536;
+constexpr int OWN_FILES = 256;   /* For log, catalog, staging, connections to peers. */
+constexpr int WORKER_FILES = 13; /* For the loop and the listeners of each worker. */
+constexpr int DOWNLOADS_MAX = 256;
 #define CONNECTIONS_MAX SHARES_CAPACITY(10000) /* Per port, since each also needs memory. */
-#define CONNECTIONS_MIN 8
+constexpr int CONNECTIONS_MIN = 8;
 
 static rlim_t limit_now(struct rlimit *limit)
 {

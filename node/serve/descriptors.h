@@ -8,7 +8,7 @@
  * allows, reserves part of it for the node's own files, and limits connections to the rest. */
 
 /* With fewer, two nodes cannot serve the connections of 5,000 machines. */
-#define DESCRIPTORS_ADVISED 16384u
+constexpr unsigned DESCRIPTORS_ADVISED = 16384;
 
 struct connection_limits {
     size_t clients, peers; /* Connections to the ports of one worker. */

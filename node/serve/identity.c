@@ -22,9 +22,9 @@
 #include <string.h>
 #include <sys/utsname.h>
 
-#define JOIN_TIMEOUT_MS (600u * 1000)
+constexpr unsigned JOIN_TIMEOUT_MS = 600 * 1000;
 /* Short, so that the operator soon sees the damage: a supervisor restarts the node. */
-#define AGAIN_TIMEOUT_MS (60u * 1000)
+constexpr unsigned AGAIN_TIMEOUT_MS = 60 * 1000;
 
 void cluster_files_of(const struct config *config, struct cluster_files *files)
 {

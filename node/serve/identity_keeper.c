@@ -18,8 +18,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define LOOK_MS  2500u
-#define FILE_MAX (128u * 1024)
+constexpr unsigned LOOK_MS = 2500;
+constexpr unsigned FILE_MAX = 128 * 1024;
 
 static enum error keep_file(const char *directory, const char *name, mode_t mode,
                             const struct buffer *content, struct reason *why)

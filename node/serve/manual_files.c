@@ -18,8 +18,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FILE_MAX   ((size_t)8 * 1024 * 1024) /* The largest, the index of the search, has 2 MB. */
-#define NAME_SIZE  256
+constexpr size_t FILE_MAX = 8 * 1024 * 1024; /* The largest, the index of the search, has 2 MB. */
+constexpr int NAME_SIZE = 256;
 #define FIRST_PAGE "docs/index.html"
 
 /* The theme has inline scripts and styles, and its search runs in a worker. */

@@ -49,16 +49,16 @@
  * later step waits for all workers that take part. A second signal or a hung disk ends the process
  * at once (node/serve/stop_guard.h). */
 
-#define POOL_THREADS       16L
-#define POOL_THREADS_LEAST 4L
+constexpr long POOL_THREADS = 16;
+constexpr long POOL_THREADS_LEAST = 4;
 /* Turns of the log's timer until every member has heard from this one, and its workers know. If
  * nobody is busy, two are enough. */
-#define LEAVE_TURNS 10u
+constexpr unsigned LEAVE_TURNS = 10;
 /* The time between a member's question whether it may forward a request, and that request. */
-#define LAST_CALL_MS 1000u
+constexpr unsigned LAST_CALL_MS = 1000;
 
 /* The time limit for the steps after the drain, on a slow disk. */
-#define STOP_SPARE_S 30u
+constexpr unsigned STOP_SPARE_S = 30;
 
 enum stop_step {
     STOP_NOT,

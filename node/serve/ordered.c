@@ -19,7 +19,7 @@
 
 #include <string.h>
 
-#define PEM_MAX ((size_t)64 * 1024)
+constexpr size_t PEM_MAX = 64 * 1024;
 
 static enum error open_pair(struct bytes certificate, struct bytes key, struct tls_context **out,
                             struct reason *why)

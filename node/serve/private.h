@@ -41,7 +41,7 @@ struct stop_task {
     struct node *node;
 };
 
-#define NODE_WORKERS_MAX 64
+constexpr int NODE_WORKERS_MAX = 64;
 
 struct node {
     const struct config *config;

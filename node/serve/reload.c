@@ -30,7 +30,7 @@
  *
  * A look at the certificate has only the two steps for it. One of either is under way at a time. */
 
-#define WATCH_MS 1000u
+constexpr unsigned WATCH_MS = 1000;
 
 static void reload_done(struct task *task);
 

@@ -30,12 +30,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TICK_MS  2000
-#define AGAIN_MS 60000 /* After a failure, for example with a full disk. */
+constexpr int TICK_MS = 2000;
+constexpr int AGAIN_MS = 60000; /* After a failure, for example with a full disk. */
 /* How long one attempt waits for a leader, and the pause before the next. */
-#define PROPOSE_MS 5000
-#define WARN_MS    (24ull * 3600 * 1000)
-#define PEM_MAX    (64u * 1024)
+constexpr int PROPOSE_MS = 5000;
+constexpr uint64_t WARN_MS = 24 * 3600 * 1000;
+constexpr unsigned PEM_MAX = 64 * 1024;
 
 /* --- new TLS identity ------------------------------------------------------------------------- */
 

@@ -15,7 +15,7 @@
 #include <unistd.h>
 #include <uv.h>
 
-#define LOOK_MS 250u
+constexpr unsigned LOOK_MS = 250;
 
 struct stop_guard {
     struct disk_watch *_Atomic watch; /* NULL until the node serves. */

@@ -14,7 +14,7 @@ struct disk_watch;
 struct stop_guard;
 
 /* A stop gives up when one test of the disk has lasted this long. */
-#define STOP_GUARD_DISK_MS 10000u
+constexpr unsigned STOP_GUARD_DISK_MS = 10000;
 
 /* Call this before any other thread starts, since threads inherit the blocked signals. Until
  * stop_guard_arm(), the first signal ends the process: a join may wait for minutes, and there is

@@ -35,7 +35,7 @@
 #include <stdlib.h>
 
 /* For the responses that are on their way to leave before the restart. */
-#define RESTART_PAUSE_MS 200
+constexpr int RESTART_PAUSE_MS = 200;
 
 struct step {
     struct pool_answer job;

@@ -26,7 +26,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define PASS_ON_MS 1000
+constexpr int PASS_ON_MS = 1000;
 
 /* --- a fenced member -------------------------------------------------------------------------- */
 

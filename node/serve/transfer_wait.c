@@ -12,9 +12,9 @@
 
 #include <inttypes.h>
 
-#define ROUND_MS        50u
-#define FIRST_REPORT_MS 1000u
-#define REPORT_MS       10000u
+constexpr unsigned ROUND_MS = 50;
+constexpr unsigned FIRST_REPORT_MS = 1000;
+constexpr unsigned REPORT_MS = 10000;
 
 static void visit_next(struct transfer_wait *wait);
 

@@ -28,9 +28,9 @@
  * a step of its own because transfers on any worker may depend on the first one's requests. */
 
 /* The least time for ordinary requests after a long wait for transfers. */
-#define LAST_REQUESTS_MS 2000u
+constexpr unsigned LAST_REQUESTS_MS = 2000;
 /* How often a closing worker checks whether all its work has ended. */
-#define SETTLE_TICK_MS 10
+constexpr int SETTLE_TICK_MS = 10;
 
 /* Tokens and pauses belong to a registry, not to a thread, so one worker sends all requests. */
 static struct upstream *open_upstream(struct worker *worker)

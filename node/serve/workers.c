@@ -66,11 +66,11 @@
 #include <stdlib.h>
 
 /* Uploads that a member passes on may stall longer, so that the client's own node ends them. */
-#define STALL_MARGIN_MS 30000u
+constexpr unsigned STALL_MARGIN_MS = 30000;
 
 /* The worker threads, and the background jobs of worker 0. */
 
-#define AUTHORITIES_MAX 64u /* Connections for each worker. */
+constexpr unsigned AUTHORITIES_MAX = 64; /* Connections for each worker. */
 
 /* --- opening ---------------------------------------------------------------------------------- */
 

@@ -28,7 +28,7 @@ struct command_context;
 struct command_id;
 struct pipeline;
 
-#define AUTOMATIC_TRIGGERS_MAX 400
+constexpr int AUTOMATIC_TRIGGERS_MAX = 400;
 
 /* One part of a change in a repository: a tag, or (tag empty) an attachment to subject. */
 struct automatic_trigger {

@@ -52,12 +52,12 @@
  * repositories count as changed in the next search. */
 
 /* The index follows its parts after a few round trips. A mistake about a version is for ever. */
-#define REST_MS         3000u
-#define VERSION_REST_MS 6000u
+constexpr unsigned REST_MS = 3000;
+constexpr unsigned VERSION_REST_MS = 6000;
 /* The most tags that are read for one image. Other tags join its promotion afterwards. */
-#define LATER_TAGS_READ_MAX 64u
+constexpr unsigned LATER_TAGS_READ_MAX = 64;
 /* Parsing a pipeline costs about as much as reading this many rows. */
-#define POLICY_WORK 100u
+constexpr unsigned POLICY_WORK = 100;
 
 struct found {
     size_t stage; /* In the watch's list. */

@@ -9,7 +9,7 @@
  * steps. */
 
 /* A step of a search begins no further repository after this much work, counted in rows. */
-#define AUTOMATIC_STEP_WORK 1000u
+constexpr unsigned AUTOMATIC_STEP_WORK = 1000;
 
 struct automatic_watch;
 struct buffer;

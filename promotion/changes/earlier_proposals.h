@@ -11,7 +11,7 @@ struct catalog_txn;
 struct pipeline;
 struct policy_change;
 
-#define EARLIER_RECORDS_MAX 10000u /* The audit records that one search reads. */
+constexpr unsigned EARLIER_RECORDS_MAX = 10000; /* The audit records that one search reads. */
 
 enum replacement { REPLACES_NOTHING, REPLACES_EARLIER, REPLACES_UNKNOWN };
 

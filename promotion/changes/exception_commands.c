@@ -19,8 +19,8 @@
 
 #define CAPITALS_AND_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 #define LETTERS_AND_DIGITS  CAPITALS_AND_DIGITS "abcdefghijklmnopqrstuvwxyz"
-#define UNTIL_MAX_MS        253402300799999ull /* The end of the year 9999. */
-#define NOTICES_MAX         32u                /* Events in one entry of the log. */
+constexpr uint64_t UNTIL_MAX_MS = 253402300799999; /* The end of the year 9999. */
+constexpr unsigned NOTICES_MAX = 32;               /* Events in one entry of the log. */
 
 /* --- rules ------------------------------------------------------------------------------------ */
 

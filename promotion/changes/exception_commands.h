@@ -21,7 +21,7 @@ struct pipeline;
 struct unpacker;
 
 /* How long before its expiry time an exception causes the event exception.expiring. */
-#define EXCEPTION_WARNING_MS (7ull * 24 * 3600 * 1000)
+constexpr uint64_t EXCEPTION_WARNING_MS = 7 * 24 * 3600 * 1000;
 
 enum exception_state { EXCEPTION_ACTIVE, EXCEPTION_EXPIRING, EXCEPTION_EXPIRED };
 enum exception_state exception_state_at(const struct exception_record *exception, uint64_t now_ms);

@@ -37,8 +37,8 @@
 
 /* The limit for one import, which happens once in a repository's life and cannot be done in parts:
  * afterwards the repository takes only promotions. */
-#define EDGES_MAX ((size_t)5 * CLOSURE_EDGES_MAX)
-#define ADVICE    "delete old tags there and at the source, then import again"
+constexpr size_t EDGES_MAX = (size_t)5 * CLOSURE_EDGES_MAX;
+#define ADVICE "delete old tags there and at the source, then import again"
 
 /* stage.import: [id, source, target].
  *

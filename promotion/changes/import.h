@@ -15,7 +15,7 @@ struct command_id;
 struct digest;
 struct outcome;
 
-#define IMPORT_TAGS_MAX 10000u
+constexpr unsigned IMPORT_TAGS_MAX = 10000;
 
 /* Give target all tags of source, a repository of the cluster that holds the images. promotion: the
  * id of the revision's record, from promotion_id_make(). The result is a promotion_result.

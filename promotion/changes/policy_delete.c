@@ -28,7 +28,7 @@
 
 #define CANCELLED_BECAUSE "its pipeline was deleted"
 /* So that one command stays short. Further leases end when somebody deletes their images. */
-#define LEASES_DELETED_MAX 20000u
+constexpr unsigned LEASES_DELETED_MAX = 20000;
 
 void command_pipeline_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
                              struct bytes name)

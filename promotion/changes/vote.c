@@ -22,8 +22,8 @@
 /* TABLE_PIPELINES: "w" subject -> a policy_change, whose document is these packed values: the
  * command's kind, its body, and the name of each pipeline that it concerns. */
 
-#define PREFIX     BYTES_LITERAL("w\0")
-#define PACKED_MAX ((size_t)PIPELINE_SIZE_MAX)
+#define PREFIX BYTES_LITERAL("w\0")
+constexpr size_t PACKED_MAX = (size_t)PIPELINE_SIZE_MAX;
 
 /* --- records ---------------------------------------------------------------------------------- */
 

@@ -25,8 +25,8 @@
 struct pipeline;
 struct stage;
 
-#define PENDING_CHANGES_MAX        1000u /* That wait in the whole cluster. */
-#define PENDING_CHANGE_SUBJECT_MAX (NAME_MAX_SIZE + 16)
+constexpr unsigned PENDING_CHANGES_MAX = 1000; /* That wait in the whole cluster. */
+constexpr int PENDING_CHANGE_SUBJECT_MAX = NAME_MAX_SIZE + 16;
 
 struct pending_change {
     enum command_kind kind;

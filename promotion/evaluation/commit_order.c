@@ -15,8 +15,8 @@
 #include <string.h>
 
 /* This also runs in apply. At either limit, the promotion does not wait. */
-#define EVALUATIONS_MAX 64u /* In the search for one promotion's predecessor. */
-#define CHAIN_MAX       8u  /* Promotions that each wait for the next. */
+constexpr unsigned EVALUATIONS_MAX = 64; /* In the search for one promotion's predecessor. */
+constexpr unsigned CHAIN_MAX = 8;        /* Promotions that each wait for the next. */
 
 struct order {
     struct catalog_txn *txn;

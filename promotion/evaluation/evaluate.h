@@ -28,7 +28,7 @@ enum evaluation_result {
  * (promotion/evaluation/storage.h). */
 enum reservation_change { RESERVATION_KEEP, RESERVATION_MAKE, RESERVATION_END };
 
-#define EVALUATION_GATES_MAX (GATES_MAX + 9)
+constexpr int EVALUATION_GATES_MAX = GATES_MAX + 9;
 
 struct evaluation {
     enum evaluation_result result;

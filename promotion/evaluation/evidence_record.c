@@ -34,8 +34,8 @@
  * evidence meanwhile, or the image or its evidence is gone. Evidence that is still wanted is then
  * verified again. */
 
-#define SUMMARY_MAX   512
-#define FACT_RESERVED 2560 /* For a fact whose details are at most a summary. */
+constexpr int SUMMARY_MAX = 512;
+constexpr int FACT_RESERVED = 2560; /* For a fact whose details are at most a summary. */
 
 /* --- proposing -------------------------------------------------------------------------------- */
 

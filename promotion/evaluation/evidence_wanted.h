@@ -17,7 +17,7 @@ struct pipeline;
 struct promotion;
 struct regate;
 
-#define EVIDENCE_MEDIA_TYPE_MAX 255
+constexpr int EVIDENCE_MEDIA_TYPE_MAX = 255;
 
 struct evidence_task {
     char repository[NAME_MAX_SIZE + 1];
@@ -31,7 +31,7 @@ struct evidence_task {
     char scanner[ACCOUNT_NAME_MAX + 1];
 };
 
-#define EVIDENCE_TASKS_MAX 256
+constexpr int EVIDENCE_TASKS_MAX = 256;
 
 struct evidence_wanted {
     struct pipeline *pipeline; /* Its keys count; may be NULL if no evidence is wanted. */
@@ -54,7 +54,7 @@ void evidence_wanted_add_excerpts(struct catalog_txn *txn, const struct pipeline
                                   struct evidence_wanted *out);
 
 /* The evidence of images in a stage is verified again this long before its finding expires. */
-#define EVIDENCE_RENEWAL_MS ((uint64_t)7 * 24 * 3600 * 1000)
+constexpr uint64_t EVIDENCE_RENEWAL_MS = 7 * 24 * 3600 * 1000;
 
 /* Returns false to skip the task. trust is the revision of the keys. */
 typedef bool (*evidence_task_filter)(void *data, const struct digest *trust,

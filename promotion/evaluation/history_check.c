@@ -14,8 +14,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define NAMED_MAX   3u   /* Images in the text. */
-#define REASON_SIZE 200u /* The room for a quoted reason. */
+constexpr unsigned NAMED_MAX = 3;     /* Images in the text. */
+constexpr unsigned REASON_SIZE = 200; /* The room for a quoted reason. */
 
 static const struct {
     const char *code, *meaning;

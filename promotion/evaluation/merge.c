@@ -31,8 +31,8 @@
  * be the union of both. Otherwise nothing changes, and the promotion's next evaluation finds the
  * tag again. */
 
-#define FACTS_TEXT_MAX ((size_t)256 * 1024)
-#define FACTS_REFS_MAX ((size_t)4 * 1024 * 1024)
+constexpr size_t FACTS_TEXT_MAX = 256 * 1024;
+constexpr size_t FACTS_REFS_MAX = 4 * 1024 * 1024;
 
 bool merge_find(struct catalog_txn *txn, const struct promotion *promotion,
                 struct attachment_merge *out)

@@ -9,8 +9,8 @@
 
 #include <stdio.h>
 
-#define OVERTAKEN_MS ((uint64_t)OVERTAKEN_DAYS * 24 * 3600 * 1000)
-#define CAUSE_SIZE   (NAME_MAX_SIZE + TAG_MAX_SIZE + 64)
+constexpr uint64_t OVERTAKEN_MS = (uint64_t)OVERTAKEN_DAYS * 24 * 3600 * 1000;
+constexpr int CAUSE_SIZE = NAME_MAX_SIZE + TAG_MAX_SIZE + 64;
 
 /* Returns false if the item may still be wanted. Otherwise it writes a clause that says why not. */
 static bool find_cause(struct catalog_txn *txn, const struct stage *stage,

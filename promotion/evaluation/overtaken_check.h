@@ -10,7 +10,7 @@
  * It does not end at once, because requests may be approved in any order, and a rollback may take
  * the later release out again. Rollbacks and syncs never end this way. */
 
-#define OVERTAKEN_DAYS 7u
+constexpr unsigned OVERTAKEN_DAYS = 7;
 
 struct catalog_txn;
 struct gate_outcome;

@@ -37,7 +37,7 @@
  * A decision that expires (cache_ms) leads back to none as well. */
 
 /* Pause before a failed webhook is called again. */
-#define WEBHOOK_AGAIN_MS 60000u
+constexpr unsigned WEBHOOK_AGAIN_MS = 60000;
 
 /* --- webhooks to call ------------------------------------------------------------------------- */
 

@@ -34,7 +34,7 @@ enum error webhook_secret_is_of_gate(struct catalog_txn *txn, struct bytes secre
 
 /* The id of one request: the same at every node and after a change of leader, but new for another
  * plan and after an answer has expired. */
-#define WEBHOOK_ID_SIZE 36
+constexpr int WEBHOOK_ID_SIZE = 36;
 void webhook_id(struct catalog_txn *txn, const struct promotion *promotion, const char *gate,
                 char out[WEBHOOK_ID_SIZE + 1]);
 

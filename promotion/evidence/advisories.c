@@ -12,11 +12,11 @@
 #include <string.h>
 #include <zlib.h>
 
-#define ID_MAX 64u
+constexpr unsigned ID_MAX = 64;
 /* The limit for a set as text. It has no control characters, so escapes at most double its size. */
-#define TEXT_MAX                                                                                   \
-    ((size_t)ADVISORIES_MAX * 2 * (ID_MAX + ADVISORY_TITLE_MAX + ADVISORY_URL_MAX + 32))
-#define VALUES_MAX (16 * ADVISORIES_MAX)
+constexpr size_t TEXT_MAX = (size_t)ADVISORIES_MAX * 2 *
+                            (ID_MAX + ADVISORY_TITLE_MAX + ADVISORY_URL_MAX + 32);
+constexpr unsigned VALUES_MAX = 16 * ADVISORIES_MAX;
 
 /* The length of the printable ASCII without spaces at the start, but at most max + 1. */
 static size_t word_size(const char *text, size_t max)

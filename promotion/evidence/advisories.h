@@ -10,9 +10,9 @@
  *
  *   {"CVE-2026-1111": {"title": "openssl: an overflow", "score": 9.8, "url": "https://.."}} */
 
-#define ADVISORIES_MAX     5000u /* In one set. */
-#define ADVISORY_TITLE_MAX 160u  /* In bytes. A longer title is cut. */
-#define ADVISORY_URL_MAX   300u  /* In bytes. A longer link is left out. */
+constexpr unsigned ADVISORIES_MAX = 5000;    /* In one set. */
+constexpr unsigned ADVISORY_TITLE_MAX = 160; /* In bytes. A longer title is cut. */
+constexpr unsigned ADVISORY_URL_MAX = 300;   /* In bytes. A longer link is left out. */
 
 /* As in the report. The texts are borrowed UTF-8, or NULL if they are unknown. */
 struct advisory {

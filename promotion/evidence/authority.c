@@ -17,8 +17,8 @@
 
 /* The system's certificates are never used: a trust lists all its authorities itself. */
 
-#define CERTIFICATES_MAX 16
-#define SECURITY_LEVEL   2 /* 112 bits: no SHA-1, RSA from 2048 bits. */
+constexpr int CERTIFICATES_MAX = 16;
+constexpr int SECURITY_LEVEL = 2; /* 112 bits: no SHA-1, RSA from 2048 bits. */
 
 uint64_t time_of_asn1(const ASN1_TIME *time)
 {

@@ -32,7 +32,7 @@ enum error authority_check_revoked(const struct authority *authority, STACK_OF(X
 /* Milliseconds since 1970; 0 for an earlier or an invalid time. */
 uint64_t time_of_asn1(const ASN1_TIME *time);
 /* The size of a name that leaves room for the rest of a refusal. */
-#define NAME_FOR_PEOPLE_SIZE 288
+constexpr int NAME_FOR_PEOPLE_SIZE = 288;
 /* A certificate's subject in readable form, cut to size. Fulcio's have none: then the URI or mail
  * address. */
 void name_for_people(const X509 *certificate, char *out, size_t size);

@@ -19,7 +19,7 @@
 
 /* Sigstore bundles 0.1 to 0.3 in JSON: a DSSE envelope, or a signature over the manifest itself. */
 
-#define SIGNATURE_MAX 1024
+constexpr int SIGNATURE_MAX = 1024;
 #define FIRST_VERSION "application/vnd.dev.sigstore.bundle+json;version=0.1"
 
 /* Identify the statement by key and manifest: anyone can turn one valid ECDSA signature into

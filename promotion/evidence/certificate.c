@@ -23,7 +23,7 @@
 
 /* A certificate that is valid for no longer than this is useless without a proven time. Fulcio's
  * are valid for ten minutes. */
-#define SHORT_LIVED_MS (60 * 60 * 1000ULL)
+constexpr uint64_t SHORT_LIVED_MS = 60 * 60 * 1000;
 
 struct chain {
     X509 *certificates[MATERIAL_MAX]; /* In the order received, the signer's first. */

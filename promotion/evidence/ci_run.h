@@ -9,7 +9,7 @@
  * subject of a certificate names a workflow file, which any fork or branch can call. Only these
  * claims say who ran it. Nothing here reads a certificate, so apply may call these functions. */
 
-#define CI_CLAIM_MAX 511
+constexpr int CI_CLAIM_MAX = 511;
 
 enum ci_claim {
     /* An identity can require these. */

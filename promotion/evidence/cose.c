@@ -13,8 +13,8 @@
 /* Notation's COSE: a tagged COSE_Sign1 (RFC 9052). The signed bytes are a list of a context string,
  * the protected headers as received, an empty string, and the payload. */
 
-#define TAG_SIGN1 18
-#define TAG_TIME  1
+constexpr int TAG_SIGN1 = 18;
+constexpr int TAG_TIME = 1;
 
 /* The numeric header labels. */
 enum { LABEL_ALGORITHM = 1, LABEL_CRITICAL = 2, LABEL_CONTENT_TYPE = 3, LABEL_CHAIN = 33 };

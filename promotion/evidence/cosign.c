@@ -18,8 +18,8 @@
 /* cosign's simple signing: the signature covers the blob, byte for byte as stored, and is in an
  * annotation of its layer. The member of "critical.image" is spelled in lower case. */
 
-#define SIGNATURE_MAX 1024
-#define TYPE          "cosign container image signature"
+constexpr int SIGNATURE_MAX = 1024;
+#define TYPE "cosign container image signature"
 
 static enum error check_payload(const json_t *payload, const struct digest *subject,
                                 struct refusal *refusal)

@@ -10,7 +10,7 @@ struct weight {
     double weight;
 };
 
-#define VALUES_MAX 4
+constexpr int VALUES_MAX = 4;
 
 struct metric {
     const char *name;

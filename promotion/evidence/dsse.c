@@ -25,11 +25,11 @@
 /* DSSE (protocol v1): the signature covers the pre-authentication encoding of the type and the
  * decoded payload, so the payload is never serialised again. Key ids are hints and are not read. */
 
-#define PAYLOAD_TYPE      "application/vnd.in-toto+json"
-#define PAYLOAD_TYPE_MAX  128
-#define PAE_MAX           (EVIDENCE_PAYLOAD_MAX + 256)
-#define SIGNATURE_MAX     1024
-#define ENVELOPE_KEYS_MAX 16
+#define PAYLOAD_TYPE "application/vnd.in-toto+json"
+constexpr int PAYLOAD_TYPE_MAX = 128;
+constexpr size_t PAE_MAX = EVIDENCE_PAYLOAD_MAX + 256;
+constexpr int SIGNATURE_MAX = 1024;
+constexpr int ENVELOPE_KEYS_MAX = 16;
 
 /* in-toto also has types that name the predicate: "application/vnd.in-toto.spdx+json". */
 static bool is_payload_type(const char *type)

@@ -19,7 +19,7 @@
 
 /* The media type of a layer selects its reader; each type has one row here. */
 
-#define MANIFEST_MAX ((size_t)4 * 1024 * 1024)
+constexpr size_t MANIFEST_MAX = 4 * 1024 * 1024;
 
 typedef enum error (*layer_reader)(const struct evidence_layer *layer, struct refusal *refusal);
 

@@ -23,34 +23,35 @@ struct trust;
 
 /* Raise this when the verifier starts to accept or refuse other evidence: old facts are then
  * verified again. */
-#define EVIDENCE_VERIFIER_REVISION 13
+constexpr int EVIDENCE_VERIFIER_REVISION = 13;
 
 /* The feature level from which gates look at the aliases of vulnerabilities. */
-#define EVIDENCE_ALIASES_LEVEL 2u
+constexpr unsigned EVIDENCE_ALIASES_LEVEL = 2;
 
 /* The feature level from which gates read the stored part of a long report, reports about nothing
  * and OpenVEX, and take the newest report of each scanner and signer instead of each scanner. */
-#define EVIDENCE_REPORTS_LEVEL 3u
+constexpr unsigned EVIDENCE_REPORTS_LEVEL = 3;
 
-#define EVIDENCE_PAYLOAD_MAX ((size_t)40 * 1024 * 1024)     /* Signed content; a report. */
-#define EVIDENCE_BLOB_MAX    (EVIDENCE_PAYLOAD_MAX * 3 / 2) /* In base64, with its envelope. */
-#define EVIDENCE_VALUES_MAX  1000000                        /* In one JSON document. */
+constexpr size_t EVIDENCE_PAYLOAD_MAX = 40 * 1024 * 1024; /* Signed content; a report. */
+constexpr size_t EVIDENCE_BLOB_MAX = EVIDENCE_PAYLOAD_MAX * 3 /
+                                     2;      /* In base64, with its envelope. */
+constexpr int EVIDENCE_VALUES_MAX = 1000000; /* In one JSON document. */
 /* The size limit for one layer's annotations. */
-#define EVIDENCE_ANNOTATIONS_MAX ((size_t)64 * 1024)
+constexpr size_t EVIDENCE_ANNOTATIONS_MAX = 64 * 1024;
 /* The most signatures for one subject, counted over all calls. */
-#define EVIDENCE_SIGNATURES_MAX 100
-#define EVIDENCE_DETAILS_MAX    ((size_t)64 * 1024)
-#define EVIDENCE_PACKAGES_MAX   ((size_t)256 * 1024) /* The details of an SBOM. */
-#define EVIDENCE_PREDICATE_MAX  512                  /* Characters of a predicateType. */
-#define EVIDENCE_CLAIM_MAX      160                  /* The same, if not verified. */
-#define EVIDENCE_FACT_MAX       (EVIDENCE_PACKAGES_MAX + 8 * 1024) /* One, packed. */
+constexpr int EVIDENCE_SIGNATURES_MAX = 100;
+constexpr size_t EVIDENCE_DETAILS_MAX = 64 * 1024;
+constexpr size_t EVIDENCE_PACKAGES_MAX = 256 * 1024; /* The details of an SBOM. */
+constexpr int EVIDENCE_PREDICATE_MAX = 512;          /* Characters of a predicateType. */
+constexpr int EVIDENCE_CLAIM_MAX = 160;              /* The same, if not verified. */
+constexpr size_t EVIDENCE_FACT_MAX = EVIDENCE_PACKAGES_MAX + 8 * 1024; /* One, packed. */
 
 /* The feature level from which '*' stands for any characters in the predicate type and the
  * annotations that a gate wants. */
-#define EVIDENCE_PATTERNS_LEVEL 3u
+constexpr unsigned EVIDENCE_PATTERNS_LEVEL = 3;
 
 /* The feature level from which the details of an SBOM may be longer than others. */
-#define EVIDENCE_PACKAGES_LEVEL 3u
+constexpr unsigned EVIDENCE_PACKAGES_LEVEL = 3;
 
 enum evidence_format {
     EVIDENCE_COSIGN = 1,     /* Simple signing in a layer. */

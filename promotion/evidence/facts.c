@@ -9,8 +9,8 @@
 
 #include <stdlib.h>
 
-#define FACT_VERSION 2
-#define FACT_FIELDS  18
+constexpr int FACT_VERSION = 2;
+constexpr int FACT_FIELDS = 18;
 
 void evidence_facts_init(struct evidence_facts *facts)
 {

@@ -8,10 +8,10 @@
 #include <string.h>
 
 /* The last number of each OID. Those below FIRST_IN_DER are deprecated, and hold plain bytes. */
-#define FIRST_IN_DER   8u
-#define ISSUER         8u
-#define OLD_ISSUER     1u
-#define OLD_REPOSITORY 5u /* Only GitHub had it, as "acme/shop". */
+constexpr unsigned FIRST_IN_DER = 8;
+constexpr unsigned ISSUER = 8;
+constexpr unsigned OLD_ISSUER = 1;
+constexpr unsigned OLD_REPOSITORY = 5; /* Only GitHub had it, as "acme/shop". */
 
 static const struct {
     unsigned number, old_number;

@@ -17,9 +17,9 @@
 /* Notation's JWS: flattened JSON with one signature (RFC 7515, section 7.2.2). The signature covers
  * the two base64 texts as received, joined by a dot. */
 
-#define HEADERS_MAX   4096
-#define SIGNATURE_MAX 1024
-#define EXPIRY        "io.cncf.notary.expiry"
+constexpr int HEADERS_MAX = 4096;
+constexpr int SIGNATURE_MAX = 1024;
+#define EXPIRY "io.cncf.notary.expiry"
 
 static enum error read_headers(json_t *headers, struct notation *out, struct refusal *refusal)
 {

@@ -12,11 +12,11 @@
 #include <openssl/rsa.h>
 #include <openssl/x509.h>
 
-#define RSA_BITS_MIN   2048
-#define RSA_BITS_MAX   8192
-#define SPKI_MAX       4096
-#define ED25519_SIZE   32
-#define ECDSA_HALF_MAX 66
+constexpr int RSA_BITS_MIN = 2048;
+constexpr int RSA_BITS_MAX = 8192;
+constexpr int SPKI_MAX = 4096;
+constexpr int ED25519_SIZE = 32;
+constexpr int ECDSA_HALF_MAX = 66;
 
 static const struct curve {
     const char *group, *hash, *algorithm;

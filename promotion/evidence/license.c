@@ -9,11 +9,11 @@
 #include <string.h>
 #include <strings.h>
 
-#define LICENSE_MAX 127
-#define PACKAGE_MAX 255
+constexpr int LICENSE_MAX = 127;
+constexpr int PACKAGE_MAX = 255;
 /* More than fits into a fact (EVIDENCE_DETAILS_MAX). The limit is needed because anyone can push an
  * SBOM, and each licence in it has several names and a copy of the package's. */
-#define NAMES_MAX 20000
+constexpr int NAMES_MAX = 20000;
 
 /* The usual spelling of common licences in policies. Identifiers are compared without regard to
  * letter case. */

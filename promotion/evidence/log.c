@@ -18,9 +18,9 @@
  * or with both. Whichever is present must verify. Only a promise signs the time, and Rekor 2 makes
  * none. */
 
-#define ENTRIES_MAX 16
-#define BODY_MAX    ((size_t)1024 * 1024) /* Some entries of the kind "intoto" hold the payload. */
-#define LOG_ID_MAX  64
+constexpr int ENTRIES_MAX = 16;
+constexpr size_t BODY_MAX = 1024 * 1024; /* Some entries of the kind "intoto" hold the payload. */
+constexpr int LOG_ID_MAX = 64;
 
 /* An entry, read from either format. */
 struct log_entry {

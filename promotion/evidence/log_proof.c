@@ -6,8 +6,8 @@
 #include "promotion/evidence/key.h"
 #include "promotion/evidence/trust.h"
 
-#define HINT_SIZE      4
-#define SIGNATURE_MAX  (HINT_SIZE + 1024)
+constexpr int HINT_SIZE = 4;
+constexpr int SIGNATURE_MAX = HINT_SIZE + 1024;
 #define SIGNATURE_MARK "\xe2\x80\x94 " /* An em dash. */
 
 enum { LEAF_PREFIX, NODE_PREFIX };

@@ -11,7 +11,7 @@
 
 struct public_key;
 
-#define TREE_HASH_SIZE 32
+constexpr int TREE_HASH_SIZE = 32;
 
 struct tree_head {
     uint64_t size; /* The number of entries. */

@@ -88,8 +88,8 @@ static enum error read_provenance_v02(const json_t *predicate, const struct sign
                          details, refusal);
 }
 
-#define LEVELS_MAX     64 /* Levels of a summary that are read; SLSA has a handful. */
-#define LEVEL_SIZE_MAX 64
+constexpr int LEVELS_MAX = 64; /* Levels of a summary that are read; SLSA has a handful. */
+constexpr int LEVEL_SIZE_MAX = 64;
 
 /* A level includes those below it: "SLSA_BUILD_LEVEL_3" implies 2 and 1. */
 static json_t *with_lower_levels(const json_t *levels)
@@ -118,7 +118,7 @@ static json_t *with_lower_levels(const json_t *levels)
 }
 
 /* The details of a failed summary stay so short that they are never cut. */
-#define VERIFIER_SIZE_MAX 400
+constexpr int VERIFIER_SIZE_MAX = 400;
 
 /* Do the steps of SLSA's verification that need no settings; the gate compares resourceUri and
  * levels. For a summary that did not pass, see evidence_fact_is_failure(). */
@@ -225,7 +225,7 @@ static enum error read_vulnerabilities(const json_t *predicate, const struct sig
     return read_scanner(predicate, scanner != NULL ? scanner : predicate, signer, details, refusal);
 }
 
-#define SCANNERS_MAX 16
+constexpr int SCANNERS_MAX = 16;
 
 /* Read a statement with the reports of several scanners; each of them must be readable. */
 static enum error read_scanners(const json_t *predicate, const struct signer *signer, json_t *list,
@@ -265,8 +265,8 @@ static enum error read_sbom(const json_t *predicate, const struct signer *, json
 /* The largest predicates that are kept beside their summary, in bytes. An image may get hundreds of
  * results over time, which must all fit into FINDINGS_DETAILS_MAX. An SBOM is never kept, because
  * some of its lists were emptied before it was parsed. */
-#define PROVENANCE_KEPT_MAX ((size_t)48 * 1024)
-#define RESULT_KEPT_MAX     ((size_t)4 * 1024)
+constexpr size_t PROVENANCE_KEPT_MAX = 48 * 1024;
+constexpr size_t RESULT_KEPT_MAX = 4 * 1024;
 
 static const struct reader {
     const char *type;

@@ -22,8 +22,8 @@
 /* An attachment may have millions of values, so it is read in place (base/json_span.h). Only its
  * small parts become trees, for the functions that gates use, too. */
 
-#define ITEMS_MAX 100000
-#define PART_MAX  ((size_t)4 * 1024 * 1024) /* Bytes of such a part. */
+constexpr int ITEMS_MAX = 100000;
+constexpr size_t PART_MAX = 4 * 1024 * 1024; /* Bytes of such a part. */
 
 /* The start of a string. It is longer than a text that is shown, so that a cut is noticed, and than
  * a predicateType. */

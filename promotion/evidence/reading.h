@@ -10,11 +10,11 @@
 
 struct digest;
 
-#define READING_TEXT_MAX 500 /* Bytes; longer texts end in an ellipsis. */
+constexpr int READING_TEXT_MAX = 500; /* Bytes; longer texts end in an ellipsis. */
 
 /* Besides its content, a reading needs as much again for the payload of an envelope, the items that
  * it keeps, and trees of this many JSON values. */
-#define READING_VALUES_MAX 200000
+constexpr int READING_VALUES_MAX = 200000;
 
 /* Sees every item in turn, and chooses those that the reading keeps. NULL keeps all. */
 struct reading_filter {

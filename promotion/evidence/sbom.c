@@ -26,7 +26,7 @@
  * of packages, and are dropped if room runs out; their licenses stay. "filesOmitted" then says that
  * names are missing. Gates below LEVEL_11 do not know this mark, so "truncated" is set for them. */
 
-#define PACKAGE_MAX 255
+constexpr int PACKAGE_MAX = 255;
 
 struct sbom {
     json_t *packages, *licenses, *files;

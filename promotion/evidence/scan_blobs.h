@@ -18,9 +18,9 @@
 
 /* In bytes. Ids and packages may be in the details twice, so this is more than twice the limit of a
  * statement. */
-#define SCAN_BLOB_MAX ((size_t)32 * 1024 * 1024)
+constexpr size_t SCAN_BLOB_MAX = 32 * 1024 * 1024;
 /* The JSON values for which a reader of findings needs memory: those of the largest statement. */
-#define SCAN_BLOB_VALUES 1000000
+constexpr int SCAN_BLOB_VALUES = 1000000;
 
 /* Append the findings and the summary of these details to the two buffers. */
 void scan_blobs_split(const json_t *details, struct buffer *findings, struct buffer *summary);

@@ -27,7 +27,7 @@ enum scan_gap {
 
 /* A set of gaps is an unsigned with these bits. */
 #define SCAN_GAP_BIT(gap) (1u << (gap))
-#define SCAN_GAP_TEXT_MAX 200 /* Bytes. */
+constexpr int SCAN_GAP_TEXT_MAX = 200; /* Bytes. */
 
 /* "unidentified_archives" and so on, then NULL. */
 extern const char *const scan_gap_names[SCAN_GAP_N + 1];

@@ -12,16 +12,16 @@
 #include <stdio.h>
 #include <string.h>
 
-#define ID_MAX      60
-#define PACKAGE_MAX 90
-#define VERSION_MAX 40
-#define ENTRY_MAX   (ID_MAX + PACKAGE_MAX + VERSION_MAX + 4)
+constexpr int ID_MAX = 60;
+constexpr int PACKAGE_MAX = 90;
+constexpr int VERSION_MAX = 40;
+constexpr int ENTRY_MAX = ID_MAX + PACKAGE_MAX + VERSION_MAX + 4;
 
 /* Limit for all lists together, as text: the details have other members, too. */
-#define SIZE_MAX_TOGETHER (EVIDENCE_DETAILS_MAX - 2048)
+constexpr size_t SIZE_MAX_TOGETHER = EVIDENCE_DETAILS_MAX - 2048;
 /* Fixed versions are only for people: they get some of the room that is left. */
-#define FIXES_SIZE_MAX ((size_t)8 * 1024)
-#define FIX_MAX        60
+constexpr size_t FIXES_SIZE_MAX = 8 * 1024;
+constexpr int FIX_MAX = 60;
 
 static const char *const kinds[] = {"unfixable", "fixable"};
 

@@ -3,8 +3,8 @@
 #include "base/bytes.h"
 #include "base/json.h"
 
-#define MODULES_MAX      32 /* For one package. */
-#define MODULES_SIZE_MAX ((size_t)8 * 1024)
+constexpr int MODULES_MAX = 32; /* For one package. */
+constexpr size_t MODULES_SIZE_MAX = 8 * 1024;
 
 /* module: NULL if it is unknown. Such packages are marked with null. */
 static void add_module(json_t *modules, const char *package, json_t *module)

@@ -27,7 +27,7 @@
 
 #define STATEMENT_TYPE "https://in-toto.io/Statement/v1"
 #define PAYLOAD_TYPE   "application/vnd.in-toto+json"
-#define NOTHING_MAX    200
+constexpr int NOTHING_MAX = 200;
 
 /* The members of a report from which scan_tools.c reads the findings, at any depth. The rest,
  * mostly descriptions and links, is nine tenths of it. */
@@ -176,7 +176,7 @@ json_t *scan_same_statement(const struct scan_unchanged_list *same)
 
 /* --- fingerprints ----------------------------------------------------------------------------- */
 
-#define HASH_SIZE 32
+constexpr int HASH_SIZE = 32;
 
 static int compare_hashes(const void *a, const void *b)
 {

@@ -15,15 +15,16 @@
 #define SCAN_RESULT_TYPE "https://cosign.sigstore.dev/attestation/vuln/v1"
 #define SCAN_SAME_TYPE   "urn:caisson:scan:same:v1"
 
-#define SCAN_STATEMENT_MAX ((size_t)12 * 1024 * 1024) /* Bytes. */
-#define SCAN_ENVELOPE_MAX  (SCAN_STATEMENT_MAX / 3 * 4 + 1024)
-#define SCAN_PACKAGES_MAX  ((size_t)4 * 1024 * 1024) /* A package list, as gzip. */
-#define SCAN_UNCHANGED_MAX 1000                      /* Images in one statement. */
-#define SCAN_LABEL_MAX     64 /* The maximum length of a tool's version, and of a system's name. */
+constexpr size_t SCAN_STATEMENT_MAX = 12 * 1024 * 1024; /* Bytes. */
+constexpr size_t SCAN_ENVELOPE_MAX = SCAN_STATEMENT_MAX / 3 * 4 + 1024;
+constexpr size_t SCAN_PACKAGES_MAX = 4 * 1024 * 1024; /* A package list, as gzip. */
+constexpr int SCAN_UNCHANGED_MAX = 1000;              /* Images in one statement. */
+constexpr int SCAN_LABEL_MAX =
+    64; /* The maximum length of a tool's version, and of a system's name. */
 
 /* The packages of an image, for searches: lines of "NAME\tVERSION\n", which have no other control
  * characters. If some did not fit, the last line is SCAN_INSTALLED_CUT. */
-#define SCAN_INSTALLED_MAX ((size_t)128 * 1024)
+constexpr size_t SCAN_INSTALLED_MAX = 128 * 1024;
 #define SCAN_INSTALLED_CUT "\t\n"
 
 /* What the results of a tool ("trivy") have as their "scanner"; static. NULL: no such tool. */

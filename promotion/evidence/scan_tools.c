@@ -368,7 +368,7 @@ void scan_read_clair(struct scan_list *list, const json_t *result)
 
 /* --- Snyk ------------------------------------------------------------------------------------- */
 
-#define APPLICATIONS_DEPTH 2
+constexpr int APPLICATIONS_DEPTH = 2;
 
 /* Snyk calls packages of a distribution "zlib/zlib1g", by source and package name. */
 static const char *package_of_snyk(const json_t *project, const json_t *one)

@@ -8,8 +8,8 @@
 
 const char *const severity_names[] = {"critical", "high", "medium", "low", "unknown", NULL};
 
-#define SEVERITY_UNREAD SEVERITIES /* The rating is not understood. */
-#define TEXT_MAX        300        /* A vector of CVSS 4 with all metrics has less than 200. */
+constexpr int SEVERITY_UNREAD = SEVERITIES; /* The rating is not understood. */
+constexpr int TEXT_MAX = 300; /* A vector of CVSS 4 with all metrics has less than 200. */
 
 /* Map a CVSS score to its severity. */
 static size_t severity_of_score(double score)

@@ -8,8 +8,8 @@
 
 extern const char *const severity_names[]; /* The worst first; ends with NULL. */
 
-#define SEVERITIES       5 /* The number of names. */
-#define SEVERITY_UNKNOWN 4 /* The scanner has not rated it. */
+constexpr int SEVERITIES = 5;       /* The number of names. */
+constexpr int SEVERITY_UNKNOWN = 4; /* The scanner has not rated it. */
 
 /* The index in severity_names for a word, a CVSS score or a CVSS vector. NULL or "": not rated.
  * Unreadable ratings count as critical, so that they cannot pass a limit. */

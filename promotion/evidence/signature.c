@@ -7,7 +7,7 @@
 #include <openssl/evp.h>
 #include <string.h>
 
-#define PEM_MAX (16u * 1024)
+constexpr unsigned PEM_MAX = 16 * 1024;
 
 void signature_make_key(uint8_t private_key[SIGNATURE_KEY_SIZE],
                         uint8_t public_key[SIGNATURE_KEY_SIZE])

@@ -5,8 +5,8 @@
 
 /* Ed25519 (RFC 8032): raw keys and signatures. */
 
-#define SIGNATURE_KEY_SIZE 32 /* The size of a private or a public key, in bytes. */
-#define SIGNATURE_SIZE     64
+constexpr int SIGNATURE_KEY_SIZE = 32; /* The size of a private or a public key, in bytes. */
+constexpr int SIGNATURE_SIZE = 64;
 
 /* Make a key pair. For the proposer of a command, never in apply. */
 void signature_make_key(uint8_t private_key[SIGNATURE_KEY_SIZE],

@@ -13,7 +13,7 @@
 /* in-toto Statement v0.1 and v1: the subjects' digests, and a predicate about them. Its signature
  * was verified before, but the signer may have got the format wrong. */
 
-#define SUBJECTS_MAX 1000
+constexpr int SUBJECTS_MAX = 1000;
 
 /* The subject with this digest (algorithm and value); NULL if there is none. */
 static const json_t *find_subject(const json_t *subjects, const struct digest *subject)

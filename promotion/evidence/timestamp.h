@@ -12,7 +12,7 @@ struct refusal;
 struct signature_claim;
 struct trust;
 
-#define CLOCK_SKEW_MS (5 * 60 * 1000ULL) /* How far a proven time may be in the future. */
+constexpr uint64_t CLOCK_SKEW_MS = 5 * 60 * 1000; /* How far a proven time may be in the future. */
 
 /* What the timestamps and log entries of a signature prove. It starts as zeros. */
 struct proven {

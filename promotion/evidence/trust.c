@@ -16,9 +16,9 @@
 /* Checks the shape of a trust document; promotion/evidence/trust_verify.c reads the PEM texts in
  * it. */
 
-#define PEM_TEXT_MAX   16384
-#define CHAIN_TEXT_MAX 65536
-#define CRLS_TEXT_MAX  ((size_t)256 * 1024)
+constexpr int PEM_TEXT_MAX = 16384;
+constexpr int CHAIN_TEXT_MAX = 65536;
+constexpr size_t CRLS_TEXT_MAX = 256 * 1024;
 
 static enum error check_grants(const json_t *entry, const char *place, struct reason *why)
 {

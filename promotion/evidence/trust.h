@@ -44,11 +44,11 @@
 
 struct refusal;
 
-#define TRUST_KEYS_MAX        64 /* The most keys, and the most identities. */
-#define TRUST_AUTHORITIES_MAX 16 /* The most roots, timestamp authorities or logs. */
-#define TRUST_ID_MAX          64
-#define TRUST_ISSUER_MAX      255
-#define TRUST_IDENTITY_MAX    511
+constexpr int TRUST_KEYS_MAX = 64;        /* The most keys, and the most identities. */
+constexpr int TRUST_AUTHORITIES_MAX = 16; /* The most roots, timestamp authorities or logs. */
+constexpr int TRUST_ID_MAX = 64;
+constexpr int TRUST_ISSUER_MAX = 255;
+constexpr int TRUST_IDENTITY_MAX = 511;
 
 enum signer_kind { SIGNER_NONE, SIGNER_KEY, SIGNER_CERTIFICATE };
 
@@ -75,8 +75,8 @@ bool trust_has_signer(const json_t *document, const char *id);
 bool trust_has_revoked(const json_t *document, const char *id);
 
 /* Certificates from the signer's to the root's; timestamps. */
-#define MATERIAL_MAX      5
-#define MATERIAL_SIZE_MAX 16384
+constexpr int MATERIAL_MAX = 5;
+constexpr int MATERIAL_SIZE_MAX = 16384;
 
 /* What came with a signature, in DER. None of it is trusted itself. Certificates are input for
  * building a chain to a trusted root, the signer's first; timestamps are RFC 3161, a response or

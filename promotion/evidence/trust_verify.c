@@ -144,7 +144,7 @@ static enum error open_keys(const struct trust *trust, const char *member, struc
 
 /* --- Sigstore's trusted_root.json (TrustedRoot of its protobuf-specs) ------------------------- */
 
-#define ENTRIES_MAX 64 /* The most entries in each list. */
+constexpr int ENTRIES_MAX = 64; /* The most entries in each list. */
 
 static bool is_trusted_root(struct bytes type)
 {

@@ -15,7 +15,7 @@
  * in-toto statement. If a member is still missing, the whole document is invalid, as the
  * specification demands. */
 
-#define DOCUMENT_SIZE_MAX (EVIDENCE_DETAILS_MAX - 1024)
+constexpr size_t DOCUMENT_SIZE_MAX = EVIDENCE_DETAILS_MAX - 1024;
 
 struct vex_document {
     const json_t *root;

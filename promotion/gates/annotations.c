@@ -18,7 +18,7 @@
  * with such a value. Tools annotate an index or each image in it, so a denied annotation fails
  * anywhere, and a required one may be on the index or on all images. */
 
-#define ANNOTATIONS_SIZE_MAX (4u * 1024 * 1024)
+constexpr unsigned ANNOTATIONS_SIZE_MAX = 4 * 1024 * 1024;
 
 struct annotations_settings {
     const json_t *require, *deny; /* Objects with string values, or NULL. */

@@ -36,11 +36,12 @@
 /* "approvals": enough distinct people of the given groups have approved exactly this plan. A
  * person counts for each rule that they fit; with "distinct", for one of them. */
 
-#define RULES_MAX SEATS_RULES_MAX
-#define ALL_RULES ((1u << RULES_MAX) - 1)
+constexpr int RULES_MAX = SEATS_RULES_MAX;
+constexpr unsigned ALL_RULES = (1u << RULES_MAX) - 1;
 /* The size of the list of people in a sentence. It leaves room for the command. */
-#define PEOPLE_SIZE 768
-#define CHANGE_SIZE 512 /* The size of the text that says what has changed since an approval. */
+constexpr int PEOPLE_SIZE = 768;
+constexpr int CHANGE_SIZE =
+    512; /* The size of the text that says what has changed since an approval. */
 
 static_assert(APPROVALS_MAX <= SEATS_PEOPLE_MAX &&
                   RULES_MAX * DOCUMENT_NAMES_MAX <= SEATS_PEOPLE_MAX,
@@ -671,7 +672,7 @@ void approvals_explain_groups(struct catalog_txn *txn, const struct stage *stage
 /* --- who can still approve -------------------------------------------------------------------- */
 
 /* The most accounts that are examined for one gate. Each of them may take a seat. */
-#define LOOKS_MAX (SEATS_PEOPLE_MAX - APPROVALS_MAX)
+constexpr int LOOKS_MAX = SEATS_PEOPLE_MAX - APPROVALS_MAX;
 
 struct approver_search {
     const struct gate_input *input;

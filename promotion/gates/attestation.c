@@ -21,8 +21,8 @@
  * meets all conditions. One such statement is enough, whatever later ones say: types of statements
  * that can revoke earlier ones have gates of their own. */
 
-#define VALUE_SIZE     512 /* The size of a value that a sentence quotes, in bytes. */
-#define CONDITIONS_MAX 16
+constexpr int VALUE_SIZE = 512; /* The size of a value that a sentence quotes, in bytes. */
+constexpr int CONDITIONS_MAX = 16;
 
 struct attestation_settings {
     struct evidence_rule rule;

@@ -22,12 +22,12 @@
  * at most "maxAge" ago. Layers prove the base; an annotation could lie. Bases are repositories of
  * this registry, "base/debian" or with a tag "base/debian:12". */
 
-#define BASES_MAX  16
-#define LAYERS_MAX 512
+constexpr int BASES_MAX = 16;
+constexpr int LAYERS_MAX = 512;
 /* Limits on the revisions that are compared with each image, newest first: of one tag, and of all
  * tags of one base. Histories are kept for ever, and this runs in apply. */
-#define TAG_REVISIONS_MAX  100
-#define BASE_REVISIONS_MAX 1000
+constexpr int TAG_REVISIONS_MAX = 100;
+constexpr int BASE_REVISIONS_MAX = 1000;
 
 struct base_settings {
     const json_t *bases;

@@ -35,9 +35,9 @@
  * only the chart, and names the chart's repository, by which it is hidden together with the chart.
  * It is the same whether a repository, a tag or a digest is missing. */
 
-#define CHARTS_MAX    PROMOTION_ITEMS_MAX
-#define IMAGES_MAX    10000u /* The most images in all charts of a promotion together. */
-#define FULL_NAME_MAX 512u
+constexpr int CHARTS_MAX = PROMOTION_ITEMS_MAX;
+constexpr unsigned IMAGES_MAX = 10000; /* The most images in all charts of a promotion together. */
+constexpr unsigned FULL_NAME_MAX = 512;
 /* Helm sets this annotation whenever it copies those of Chart.yaml. */
 #define TITLE "org.opencontainers.image.title"
 

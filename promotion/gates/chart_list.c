@@ -7,8 +7,8 @@
 
 #include <string.h>
 
-#define HOST_MAX  255u
-#define NO_COLUMN SIZE_MAX
+constexpr unsigned HOST_MAX = 255;
+constexpr size_t NO_COLUMN = SIZE_MAX;
 
 #define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 

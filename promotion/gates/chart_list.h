@@ -17,10 +17,11 @@
  * skipped with their values. Anything else is an error, so that no image is silently left out. A
  * change to what it accepts needs a feature level. */
 
-#define CHART_ANNOTATIONS_MAX (1024u * 1024) /* The bytes of a manifest's annotations to parse. */
+constexpr unsigned CHART_ANNOTATIONS_MAX =
+    1024 * 1024; /* The bytes of a manifest's annotations to parse. */
 
 /* The names of the annotations that have such a list. */
-#define CHART_LISTS_N 3
+constexpr int CHART_LISTS_N = 3;
 extern const char *const chart_list_names[CHART_LISTS_N];
 
 /* [HOST/]NAME[:TAG][@DIGEST]. All bytes are borrowed from the list. */

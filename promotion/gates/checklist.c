@@ -15,8 +15,8 @@
 /* "checklist": questions that the requester of a promotion answers with the request ("answers":
  * {"ticket": "CHG-1042"}). Approvals are given to a plan with these answers. */
 
-#define QUESTIONS_MAX 32
-#define TEXT_MAX      200u
+constexpr int QUESTIONS_MAX = 32;
+constexpr unsigned TEXT_MAX = 200;
 
 struct question {
     const char *id, *text;

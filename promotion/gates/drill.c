@@ -40,7 +40,7 @@ static const struct known_kind {
     {STANDBY_DRILL, LEVEL_8}, {"switch-over", LEVEL_8},
 };
 
-#define KNOWN_KINDS (sizeof known_kinds / sizeof known_kinds[0])
+constexpr size_t KNOWN_KINDS = sizeof known_kinds / sizeof known_kinds[0];
 
 static const struct known_kind *find_kind(const char *name, uint64_t level)
 {

@@ -12,7 +12,7 @@
 
 /* Parsed details take many times the memory of their text. Beyond this size they are parsed each
  * time. */
-#define PARSED_MAX ((size_t)1024 * 1024)
+constexpr size_t PARSED_MAX = 1024 * 1024;
 
 void parsed_facts_release(struct parsed_facts *parsed)
 {

@@ -13,8 +13,8 @@
 static_assert(GATE_TEXT_SIZE <= PROMOTION_REFUSAL_MAX, "promotions store the texts of gates");
 static_assert(GATE_HOLD_SIZE == PROMOTION_ID_SIZE + 1, "holds have ids like promotions");
 
-#define ABRIDGED_TEXT_MAX 399
-#define ABRIDGED_NEXT_MAX 299
+constexpr int ABRIDGED_TEXT_MAX = 399;
+constexpr int ABRIDGED_NEXT_MAX = 299;
 
 bool gate_has_new_texts(struct catalog_txn *txn, const struct promotion *promotion)
 {

@@ -13,7 +13,7 @@ struct promotion_item;
 
 /* Commits store the texts of gates, so all members have to write the same ones: texts that changed
  * since the first release need this level (docs/decisions/0009-levels.md). */
-#define GATE_TEXTS_LEVEL 3u
+constexpr unsigned GATE_TEXTS_LEVEL = 3;
 
 /* True if the promotion gets the new texts. Promotions from before the level keep the old ones. */
 bool gate_has_new_texts(struct catalog_txn *txn, const struct promotion *promotion);

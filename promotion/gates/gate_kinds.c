@@ -22,7 +22,7 @@ static const struct gate_kind *const kinds[] = {
 #undef X
 };
 
-#define KINDS_N (sizeof kinds / sizeof kinds[0])
+constexpr size_t KINDS_N = sizeof kinds / sizeof kinds[0];
 
 const char *const gate_common_members[] = {"id", "type", "mode", "mandatory", "appliesTo", NULL};
 static const char *const modes[] = {"enforce", "warn", "dry-run", NULL};

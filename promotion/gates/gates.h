@@ -12,11 +12,11 @@
  * Overridden: it does not pass, but people overrode it (promotion/holds/override.h). */
 enum gate_result { GATE_PASS, GATE_WARN, GATE_OVERRIDDEN, GATE_PENDING, GATE_FAIL };
 
-#define GATE_EVIDENCE_MAX 8
-#define GATE_TEXT_SIZE    2048
-#define GATE_NEXT_SIZE    1024
-#define GATE_CHECK_SIZE   129
-#define GATE_HOLD_SIZE    27
+constexpr int GATE_EVIDENCE_MAX = 8;
+constexpr int GATE_TEXT_SIZE = 2048;
+constexpr int GATE_NEXT_SIZE = 1024;
+constexpr int GATE_CHECK_SIZE = 129;
+constexpr int GATE_HOLD_SIZE = 27;
 
 struct gate_outcome {
     char id[PIPELINE_NAME_MAX + 1];

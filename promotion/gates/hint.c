@@ -13,7 +13,7 @@
 
 #include <stdio.h>
 
-#define IMAGES_MAX 16 /* The images of an index that are searched. */
+constexpr int IMAGES_MAX = 16; /* The images of an index that are searched. */
 
 /* Is signed evidence of the wanted kind attached to this other digest? */
 static bool has_wanted(const struct evidence_case *one, const struct promotion_item *item,

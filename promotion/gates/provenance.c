@@ -35,7 +35,7 @@ struct wanted_text {
     const json_t *names; /* The allowed texts, which may have a '*'; NULL: any. */
 };
 
-#define TEXTS_MAX 4
+constexpr int TEXTS_MAX = 4;
 
 struct provenance_settings {
     struct evidence_rule rule;

@@ -30,8 +30,8 @@
  * files. The entries that record those files precede the promotion's, so whatever part of the log a
  * site has, a promoted image is whole there. */
 
-#define VERIFIED_WITHIN_MS ((uint64_t)7 * 24 * 3600 * 1000)
-#define SITES_MAX          2 /* The active site and the standby site. */
+constexpr uint64_t VERIFIED_WITHIN_MS = 7 * 24 * 3600 * 1000;
+constexpr int SITES_MAX = 2; /* The active site and the standby site. */
 
 struct replicated_settings {
     uint64_t nodes;

@@ -29,7 +29,7 @@
  *
  * Every SBOM that counts is checked, so that a second, different one cannot get around a denial. */
 
-#define DENIED_MAX 64
+constexpr int DENIED_MAX = 64;
 
 struct denied_package {
     const char *purl;

@@ -25,8 +25,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define QUOTE_MAX 256u /* Bytes of a reason or of a tool's name. */
-#define NAMED_MAX 5u   /* Exceptions in the gate's sentence. */
+constexpr unsigned QUOTE_MAX = 256; /* Bytes of a reason or of a tool's name. */
+constexpr unsigned NAMED_MAX = 5;   /* Exceptions in the gate's sentence. */
 
 static json_t *quote(const char *text)
 {

@@ -17,7 +17,7 @@ struct promotion;
 struct scan_record;
 struct stage;
 
-#define SCAN_EXCEPTIONS_MAX 40u /* Named in one entry; further ones are counted. */
+constexpr unsigned SCAN_EXCEPTIONS_MAX = 40; /* Named in one entry; further ones are counted. */
 
 /* The entries of all such gates of the stage, as a new list. */
 json_t *scan_evidence_of(struct catalog_txn *txn, const struct stage *stage,

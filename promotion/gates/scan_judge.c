@@ -28,11 +28,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ENTRY_MAX 240
+constexpr int ENTRY_MAX = 240;
 /* Bytes of JSON; the rest of an excerpt is for the objection. */
-#define EXCEPTIONS_SIZE_MAX (SCAN_EXCERPT_MAX - 512u)
+constexpr unsigned EXCEPTIONS_SIZE_MAX = SCAN_EXCERPT_MAX - 512u;
 /* How long an automatic promotion waits for an excerpt if the gate only warns. */
-#define WARN_WAIT_MS 30000u
+constexpr unsigned WARN_WAIT_MS = 30000;
 
 /* In excerpts: append only. */
 enum objection : uint8_t { NO_OBJECTION, DENIED, TOO_LARGE, OVER_LIMIT };

@@ -15,8 +15,8 @@
 
 #include <string.h>
 
-#define PLACES_MAX ((size_t)1 + GATE_PARTS_MAX)
-#define QUOTE_SIZE 64
+constexpr size_t PLACES_MAX = (size_t)1 + GATE_PARTS_MAX;
+constexpr int QUOTE_SIZE = 64;
 #define DENY_REMEDY                                                                                \
     "each vulnerability by its whole id, such as CVE-2026-1111, in an entry of its own, or limit " \
     "them by severity with max"

@@ -7,8 +7,8 @@
  * take only one seat, who sits where matters: alice, who fits both rules, must leave the first to
  * bob, who fits no other. This finds how many seats stay empty at best, in any order of people. */
 
-#define SEATS_RULES_MAX  8
-#define SEATS_PEOPLE_MAX 512
+constexpr int SEATS_RULES_MAX = 8;
+constexpr int SEATS_PEOPLE_MAX = 512;
 
 /* Sets of rules have a bit for each rule, the first one lowest. All zeros: no rules, nobody. */
 struct seats {

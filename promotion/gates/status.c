@@ -32,7 +32,7 @@
  * several trusted reports for one context the newest counts: a later failure revokes an earlier
  * success. A success counts as long as the account that reported it exists. */
 
-#define CONTEXTS_MAX 16
+constexpr int CONTEXTS_MAX = 16;
 
 struct wanted_context {
     const char *name;

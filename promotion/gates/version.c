@@ -23,8 +23,8 @@
  * (base/text/version.h). With "line", a version is compared only with those of its release line,
  * which have the same major number, or the same major and minor numbers. */
 
-#define SCHEME_ANY 2u /* After those of enum version_scheme. */
-#define ADVICE     "promote under a later version, or roll back if the older image is wanted"
+constexpr unsigned SCHEME_ANY = 2; /* After those of enum version_scheme. */
+#define ADVICE "promote under a later version, or roll back if the older image is wanted"
 
 struct version_settings {
     size_t scheme;

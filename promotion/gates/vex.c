@@ -28,7 +28,7 @@
 
 /* The limit on comparisons for one image, over all questions. Real documents need a few
  * thousand. */
-#define STEPS_MAX 500000
+constexpr int STEPS_MAX = 500000;
 
 struct vex_search {
     const struct gate_input *input;

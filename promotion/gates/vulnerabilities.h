@@ -13,7 +13,7 @@
 
 struct gate;
 
-#define IGNORED_MAX 256
+constexpr int IGNORED_MAX = 256;
 
 enum fixable { FIXABLE, UNFIXABLE, ANY_FIX, FIX_KINDS };
 

@@ -20,7 +20,7 @@
 
 /* The settings of the gate "vulnerabilities", from its document. */
 
-#define DEADLINE_DEFAULT_MS ((uint64_t)3600 * 1000)
+constexpr uint64_t DEADLINE_DEFAULT_MS = 3600 * 1000;
 
 static const char *const limit_names[FIX_KINDS] = {"maxFixable", "maxUnfixable", "max"};
 

@@ -17,8 +17,8 @@
 /* "webhook": an external system says yes or no. Its answer is in the log
  * (promotion/record/webhook_answer.h). */
 
-#define URL_MAX     1024
-#define TIMEOUT_MAX 60000u
+constexpr int URL_MAX = 1024;
+constexpr unsigned TIMEOUT_MAX = 60000;
 
 /* http or https, a host, no user name or password, only printable characters. */
 static bool url_is_valid(const char *url)

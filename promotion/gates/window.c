@@ -20,12 +20,12 @@
  * its "tzRule". apply must not look up the rules of a time zone, which change and differ between
  * nodes: the node that takes a new policy looks the rule up and writes it into the document. */
 
-#define SPANS_MAX    16
-#define MINUTE_MS    UINT64_C(60000)
-#define DAY_MINUTES  1440u
-#define WEEK_MINUTES (7 * DAY_MINUTES)
+constexpr int SPANS_MAX = 16;
+constexpr uint64_t MINUTE_MS = 60000;
+constexpr unsigned DAY_MINUTES = 1440;
+constexpr unsigned WEEK_MINUTES = 7 * DAY_MINUTES;
 /* The search for the next opening goes from edge to edge of the spans, at most this often. */
-#define EDGES_MAX 1000
+constexpr int EDGES_MAX = 1000;
 
 struct window_span {
     uint64_t since_ms, until_ms; /* For a single span; 0: weekly. */

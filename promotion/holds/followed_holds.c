@@ -18,14 +18,15 @@
  * of users have no spaces. */
 #define ACTOR_PREFIX "mirror "
 #define RELAYED      " (relayed)"
-#define HOPS_MAX     2u
-#define HOLDS_SPARE  100u /* This part of HOLDS_MAX is reserved for this site's own holds. */
+constexpr unsigned HOPS_MAX = 2;
+constexpr unsigned HOLDS_SPARE =
+    100; /* This part of HOLDS_MAX is reserved for this site's own holds. */
 
 /* The id of a followed hold has two parts. Its first characters follow from the hold's meaning. The
  * others are letters that stand for the id of the followed cluster, or digits if that is unknown.
  */
-#define HISTORY_SIZE 8u
-#define MEANING_SIZE (PROMOTION_ID_SIZE - HISTORY_SIZE)
+constexpr unsigned HISTORY_SIZE = 8;
+constexpr unsigned MEANING_SIZE = PROMOTION_ID_SIZE - HISTORY_SIZE;
 
 static unsigned hops_of(struct bytes actor)
 {

@@ -42,7 +42,7 @@ struct hold_change {
     char reason[HOLD_REASON_MAX + 1];
 };
 
-#define HOLD_CHANGES_MAX (2u * HOLDS_MAX)
+constexpr unsigned HOLD_CHANGES_MAX = 2u * HOLDS_MAX;
 
 /* Compare the other site's answer to GET /api/v1/holds?hidden=true with the holds here, and append
  * at most HOLD_CHANGES_MAX struct hold_change, those that lift last. ERROR_INVALID: the answer is

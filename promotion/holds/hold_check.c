@@ -15,7 +15,7 @@
 #include <string.h>
 
 /* Bytes that the reasons of the freezes share in one text, and again those of the people. */
-#define REASONS_SIZE 720u
+constexpr unsigned REASONS_SIZE = 720;
 
 struct check {
     struct catalog_txn *txn;

@@ -26,9 +26,10 @@
 /* promotion.override: [id, gates, reason, time to live, plan hash]. From LEVEL_8 on, a sixth
  * element, true, asks for an exemption from freezes. */
 
-#define GATES_TEXT_MAX   ((size_t)GATES_MAX * (PIPELINE_NAME_MAX + 1))
-#define FREEZE_PREFIX    "freeze:"
-#define FREEZE_NAME_SIZE (sizeof FREEZE_PREFIX + PROMOTION_ID_SIZE) /* With a comma or a NUL. */
+constexpr size_t GATES_TEXT_MAX = (size_t)GATES_MAX * (PIPELINE_NAME_MAX + 1);
+#define FREEZE_PREFIX "freeze:"
+constexpr size_t FREEZE_NAME_SIZE = sizeof FREEZE_PREFIX +
+                                    PROMOTION_ID_SIZE; /* With a comma or a NUL. */
 
 /* --- deciding --------------------------------------------------------------------------------- */
 

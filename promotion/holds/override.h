@@ -17,7 +17,7 @@
  * cover it at that moment. An exemption is stored as an override of its own, whose list of gates
  * has "freeze:ID" for each freeze. No gate can have such an id. */
 
-#define EXEMPTION_FREEZES_MAX 8 /* Freezes in one exemption. */
+constexpr int EXEMPTION_FREEZES_MAX = 8; /* Freezes in one exemption. */
 
 struct catalog_txn;
 struct command_id;

@@ -43,7 +43,7 @@
  * see promotion/lifecycle/repetition.h. A refusal fails the command, which then stores nothing, so
  * the promotions that it would have superseded stay open. */
 
-#define EXPECTS_MAX ((size_t)PROMOTION_ITEMS_MAX * PROMOTION_TAGS_MAX)
+constexpr size_t EXPECTS_MAX = (size_t)PROMOTION_ITEMS_MAX * PROMOTION_TAGS_MAX;
 
 /* Without this refusal, a promotion could remove a bad report from an image in a stage that is
  * closed to pushes. */

@@ -39,7 +39,7 @@ static const enum table idle[] = {
     TABLE_AWAITED,       TABLE_STAGE_RECEIPTS, TABLE_OBJECTS,          TABLE_UNFILED,
     TABLE_TAG_END_ORDER, TABLE_DELETED,        TABLE_FORMER_CAS,       TABLE_MEMBER_CERTIFICATES};
 
-#define SLOTS_N      ((size_t)CHANGES_KEPT * 2) /* A power of two; half full at most. */
+constexpr size_t SLOTS_N = (size_t)CHANGES_KEPT * 2; /* A power of two; half full at most. */
 #define IN(list, id) is_in(list, sizeof(list) / sizeof(list)[0], id)
 
 static bool is_in(const enum table *list, size_t n, enum table table)

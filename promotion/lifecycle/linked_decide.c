@@ -13,7 +13,8 @@
 /* promotion.decide-linked: [verb, comment, [[id, plan hash or nil], ...]]. Its result is a list of
  * strings, each of which is an encoded promotion_result. */
 
-#define PART_MAX ((size_t)2 * PROMOTION_REFUSAL_MAX) /* The body or result for one promotion. */
+constexpr size_t PART_MAX = (size_t)2 *
+                            PROMOTION_REFUSAL_MAX; /* The body or result for one promotion. */
 
 void command_promotion_decide_linked(struct buffer *out, const struct command_id *id,
                                      struct bytes actor, const struct linked_decision *decision)

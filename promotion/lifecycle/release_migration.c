@@ -17,8 +17,8 @@
 
 /* The migration to level 9 looks for earlier rollbacks in the last 10,000 moves of each tag.
  * Rollbacks that lie further back in a tag's history are ignored. */
-#define MOVES_OF_TAG_MAX 10000u
-#define LIST_WORK        200u /* What replaying the tags of a repository counts as. */
+constexpr unsigned MOVES_OF_TAG_MAX = 10000;
+constexpr unsigned LIST_WORK = 200; /* What replaying the tags of a repository counts as. */
 
 struct migration {
     const struct command_context *context;

@@ -14,7 +14,7 @@ struct outcome;
 struct unpacker;
 
 /* A command begins no further tag after it has read this many moves. */
-#define RELEASE_MIGRATION_WORK 1000u
+constexpr unsigned RELEASE_MIGRATION_WORK = 1000;
 
 /* Migrates the next part, and changes nothing if none is left. */
 void command_releases_migrate(struct buffer *out, const struct command_id *id, struct bytes actor);

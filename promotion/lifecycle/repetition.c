@@ -17,7 +17,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MOVES_MAX 64u /* The most moves of a tag that are searched for its promotion. */
+constexpr unsigned MOVES_MAX =
+    64; /* The most moves of a tag that are searched for its promotion. */
 
 /* --- open promotions -------------------------------------------------------------------------- */
 

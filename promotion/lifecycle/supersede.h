@@ -13,7 +13,7 @@ struct stage;
 
 /* The limit on automatic promotions that wait to enter one repository. At the limit the newest
  * makes room, not the oldest, which is closest to the end of its soak. */
-#define AUTOMATIC_WAITING_MAX 16
+constexpr int AUTOMATIC_WAITING_MAX = 16;
 
 /* Apply the stage's "supersede" rule to promotions that wait for the same tag, before a new,
  * planned one is saved, or an automatic one that has got further tags. Whatever the rule, an

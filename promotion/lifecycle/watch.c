@@ -25,8 +25,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define LARGE_STEPS 50000u /* Attachments can make a promotion large too. */
-#define NEVER       UINT64_MAX
+constexpr unsigned LARGE_STEPS = 50000; /* Attachments can make a promotion large too. */
+constexpr uint64_t NEVER = UINT64_MAX;
 
 struct watched {
     char id[PROMOTION_ID_SIZE + 1];

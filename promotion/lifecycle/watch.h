@@ -13,16 +13,16 @@ struct catalog;
 struct promotion_watch;
 
 /* The longest pause between two evaluations of a promotion. */
-#define WATCH_PERIOD_MS 60000u
+constexpr unsigned WATCH_PERIOD_MS = 60000;
 /* Pause after a request or an approval, since the same user usually commits next. */
-#define WATCH_HEAD_START_MS 300u
+constexpr unsigned WATCH_HEAD_START_MS = 300;
 /* Pause before a promotion that is still open after a commit is tried again. */
-#define WATCH_TRY_AGAIN_MS 500u
+constexpr unsigned WATCH_TRY_AGAIN_MS = 500;
 /* Pause between two checks of content that a promotion waits for (promotion/evaluation/storage.h).
  */
-#define WATCH_CHECK_AGAIN_MS 3000u
+constexpr unsigned WATCH_CHECK_AGAIN_MS = 3000;
 /* Pause before evidence that could not be read is tried again. */
-#define WATCH_VERIFY_AGAIN_MS 5000u
+constexpr unsigned WATCH_VERIFY_AGAIN_MS = 5000;
 
 /* The key under which a change of the promotion's record is reported (store/catalog/changes.h). */
 uint64_t promotion_change_key(struct bytes id);
@@ -33,7 +33,7 @@ void promotion_watch_close(struct promotion_watch *watch);
 
 /* The longest pause for a promotion with work outside the log: one turn may not have had room for
  * it. */
-#define WATCH_WORK_MS 3000u
+constexpr unsigned WATCH_WORK_MS = 3000;
 
 struct watch_turn {
     uint64_t now_ms;        /* Wall clock, as for gates. */

@@ -19,7 +19,7 @@
 #include "store/catalog/stage_rules.h"
 
 /* A parsed document takes about this many times the size of its text. */
-#define JSON_GROWTH 16
+constexpr int JSON_GROWTH = 16;
 
 static struct cache_kind pipelines = {.limit = 32 * CACHE_MIB,
                                       .reserve = 16 * CACHE_MIB,

@@ -12,7 +12,7 @@ struct pipeline;
 struct promotion;
 struct promotion_request;
 
-#define LINKED_MAX 15 /* All stages of a pipeline except the first. */
+constexpr int LINKED_MAX = 15; /* All stages of a pipeline except the first. */
 
 /* The target stages of a request, in its order. The names are borrowed. */
 struct linked_stages {

@@ -31,10 +31,10 @@
 
 struct gate_kind;
 
-#define PIPELINE_SIZE_MAX (128u * 1024)
-#define STAGES_MAX        16
-#define GATES_MAX         32
-#define GATE_PARTS_MAX    8
+constexpr unsigned PIPELINE_SIZE_MAX = 128 * 1024;
+constexpr int STAGES_MAX = 16;
+constexpr int GATES_MAX = 32;
+constexpr int GATE_PARTS_MAX = 8;
 
 /* A gate in the mode GATE_ENFORCE must pass. Gates in the other modes are evaluated and shown,
  * but block nothing. A warning is meant to alert users, and a dry run to try out a gate. */
@@ -58,7 +58,7 @@ struct gate {
 enum supersede { SUPERSEDE_NOTHING, SUPERSEDE_PENDING, SUPERSEDE_FAIL };
 
 /* The default number of earlier images of each tag that are kept for rollbacks. */
-#define KEEP_REVISIONS_DEFAULT 20u
+constexpr unsigned KEEP_REVISIONS_DEFAULT = 20;
 
 struct stage {
     const char *name;

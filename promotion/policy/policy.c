@@ -14,8 +14,8 @@
 
 /* TABLE_PIPELINES: "p" name -> the record in force, "r" name number -> each record. */
 
-#define POLICY_FIELDS       6
-#define POLICY_DOCUMENT_MAX ((size_t)PIPELINE_SIZE_MAX * 6)
+constexpr int POLICY_FIELDS = 6;
+constexpr size_t POLICY_DOCUMENT_MAX = (size_t)PIPELINE_SIZE_MAX * 6;
 
 static void read_record(struct bytes value, struct policy_record *out)
 {

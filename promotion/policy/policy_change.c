@@ -23,10 +23,10 @@
  * from ACCOUNT_LEVEL on the times of their agreement; then the author's rights, if there are any.
  */
 
-#define CHANGE_FIELDS     7
-#define RESULT_FIELDS     4 /* Without the pipeline. */
-#define EXPIRE_DEFAULT_MS ((uint64_t)7 * 24 * 3600 * 1000)
-#define DOCUMENT_MAX      ((size_t)PIPELINE_SIZE_MAX * 6)
+constexpr int CHANGE_FIELDS = 7;
+constexpr int RESULT_FIELDS = 4; /* Without the pipeline. */
+constexpr uint64_t EXPIRE_DEFAULT_MS = 7 * 24 * 3600 * 1000;
+constexpr size_t DOCUMENT_MAX = (size_t)PIPELINE_SIZE_MAX * 6;
 
 static struct table_key key_of(struct bytes name)
 {

@@ -23,7 +23,7 @@ struct people_rule;
 struct pipeline;
 struct table_key;
 
-#define CHANGE_PEOPLE_MAX 64
+constexpr int CHANGE_PEOPLE_MAX = 64;
 
 struct policy_change {
     struct digest revision, base; /* The digests of the new document and of the one it replaces. */

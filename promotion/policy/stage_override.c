@@ -9,8 +9,8 @@
 
 #include <stdio.h>
 
-#define TTL_DEFAULT_MS ((uint64_t)3600 * 1000)
-#define TTL_MAX_MS     ((uint64_t)24 * 3600 * 1000)
+constexpr uint64_t TTL_DEFAULT_MS = 3600 * 1000;
+constexpr uint64_t TTL_MAX_MS = 24 * 3600 * 1000;
 
 static enum error check_people(const struct people_rule *people, const char *place,
                                struct reason *why)

@@ -19,9 +19,9 @@
 
 #include <stdio.h>
 
-#define CHANNELS_MAX       16
-#define KEEP_REVISIONS_MAX 1000u
-#define OWN_TAGS_MAX       1000u /* The most tags that are read for one image. */
+constexpr int CHANNELS_MAX = 16;
+constexpr unsigned KEEP_REVISIONS_MAX = 1000;
+constexpr unsigned OWN_TAGS_MAX = 1000; /* The most tags that are read for one image. */
 
 /* --- the document ----------------------------------------------------------------------------- */
 

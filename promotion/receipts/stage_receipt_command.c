@@ -23,11 +23,11 @@
  * A piece is [digest, size, [holder, ...], as of]. Once the signing key has been rotated, the
  * second body has one more field: the stamp of the rotation that brought the key which signed. */
 
-#define SETTLE_FIELDS 1
-#define STORE_FIELDS  9
-#define TYPE_MAX      255u
-#define FACTS_MAX     4096u
-#define ACTOR         BYTES_LITERAL("caisson")
+constexpr int SETTLE_FIELDS = 1;
+constexpr int STORE_FIELDS = 9;
+constexpr unsigned TYPE_MAX = 255;
+constexpr unsigned FACTS_MAX = 4096;
+#define ACTOR BYTES_LITERAL("caisson")
 
 /* --- settling --------------------------------------------------------------------------------- */
 

@@ -29,8 +29,8 @@
  * not wait has all its receipts, signed with the current key. stage_receipts_settle() restores both
  * for one image. */
 
-#define SEARCHED_MAX 100u /* Images of earlier promotions for one command, roughly. */
-#define SCANS_MAX    ((size_t)32 * 1024) /* Bytes of scan evidence in one receipt. */
+constexpr unsigned SEARCHED_MAX = 100;  /* Images of earlier promotions for one command, roughly. */
+constexpr size_t SCANS_MAX = 32 * 1024; /* Bytes of scan evidence in one receipt. */
 
 /* --- judging an image ------------------------------------------------------------------------- */
 

@@ -27,7 +27,7 @@ struct promotion;
 struct receipted_image;
 
 /* How long webhooks wait for the receipts of a promotion, from its commit. */
-#define STAGE_RECEIPTS_WAIT_MS 5000u
+constexpr unsigned STAGE_RECEIPTS_WAIT_MS = 5000;
 
 /* True while the leader has yet to store a receipt for an image of this committed promotion. One
  * lookup while no image waits; false for an empty or unknown id. */
@@ -62,8 +62,8 @@ bool stage_receipt_is_wanted(const struct command_context *context,
 
 /* --- for the leader --------------------------------------------------------------------------- */
 
-#define STAGE_RECEIPTS_STEP     16u /* Receipts that are made at a time. */
-#define STAGE_RECEIPTS_REVIEWED 64u /* Images that are reviewed at a time. */
+constexpr unsigned STAGE_RECEIPTS_STEP = 16;     /* Receipts that are made at a time. */
+constexpr unsigned STAGE_RECEIPTS_REVIEWED = 64; /* Images that are reviewed at a time. */
 
 struct stage_receipt_wanted {
     struct digest image, subject;

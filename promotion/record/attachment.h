@@ -13,10 +13,10 @@
 struct catalog_txn;
 struct manifest_record;
 
-#define ATTACHMENT_TAGS     4
-#define ATTACHMENT_TAG_ATT  1 /* The number of ".att". */
-#define ATTACHMENT_TAG_SIG  3 /* The number of ".sig". */
-#define ATTACHMENT_TAG_SIZE (DIGEST_HEX_MAX + 16)
+constexpr int ATTACHMENT_TAGS = 4;
+constexpr int ATTACHMENT_TAG_ATT = 1; /* The number of ".att". */
+constexpr int ATTACHMENT_TAG_SIG = 3; /* The number of ".sig". */
+constexpr int ATTACHMENT_TAG_SIZE = DIGEST_HEX_MAX + 16;
 /* The tags for a digest, by number: "sha256-<hex>" (an index of referrers), then with ".att",
  * ".sbom" and ".sig". */
 void attachment_tag(const struct digest *subject, size_t number, char name[ATTACHMENT_TAG_SIZE]);

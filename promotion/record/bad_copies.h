@@ -10,7 +10,7 @@
 struct buffer;
 struct command_id;
 
-#define BAD_COPIES_MAX 64 /* In one command. */
+constexpr int BAD_COPIES_MAX = 64; /* In one command. */
 
 struct bad_copy {
     struct digest digest;

@@ -20,15 +20,15 @@ struct catalog_txn;
 
 /* Room for the largest manifest that a push takes, and for the largest index with six digests for
  * each of its images. A proof stores them all in one record (promotion/record/proof.c). */
-#define CLOSURE_DIGESTS_MAX 60000
+constexpr int CLOSURE_DIGESTS_MAX = 60000;
 /* The limit below LEVEL_7. */
-#define CLOSURE_DIGESTS_BEFORE 5000
+constexpr int CLOSURE_DIGESTS_BEFORE = 5000;
 /* The limit on references to follow, however few digests they lead to: all other commands wait
  * while apply follows them. The images of a promotion share the limit. */
-#define CLOSURE_EDGES_MAX 100000
+constexpr int CLOSURE_EDGES_MAX = 100000;
 /* They also share this limit on the manifests that each gate checks. One costs a gate as much as a
  * hundred references. */
-#define CLOSURE_VISITS_MAX 10000
+constexpr int CLOSURE_VISITS_MAX = 10000;
 
 enum closure_role : uint8_t {
     CLOSURE_MANIFEST = 1, /* A manifest; otherwise a blob. */

@@ -15,7 +15,7 @@
 
 /* TABLE_DRILLS: "r" id -> a record. The same table holds the signing key (signing_key.c). */
 
-#define RECORD_FIELDS 8
+constexpr int RECORD_FIELDS = 8;
 
 /* --- records ---------------------------------------------------------------------------------- */
 

@@ -16,10 +16,10 @@
 
 struct command_id;
 
-#define DRILL_DOCUMENT_MAX (128u * 1024)
-#define DRILL_KIND_MAX     32
-#define DRILL_KINDS_MAX    16
-#define DRILLS_KEPT        100u
+constexpr unsigned DRILL_DOCUMENT_MAX = 128 * 1024;
+constexpr int DRILL_KIND_MAX = 32;
+constexpr int DRILL_KINDS_MAX = 16;
+constexpr unsigned DRILLS_KEPT = 100;
 
 /* Measurements for one kind of fault: the worst of its steps. */
 struct drill_fact {

@@ -23,10 +23,10 @@
  * TABLE_EVIDENCE_AGES: time, the key above -> "-": the order in which to delete records. Each new
  * record deletes up to FORGET_MAX old ones, so that no command has to delete many. */
 
-#define FORGET_MAX 4
+constexpr int FORGET_MAX = 4;
 /* Every member of a cluster at LEVEL_11 has at least this verifier. Without it, the findings of an
  * earlier one would count until some other evidence happened to be verified. */
-#define LEVEL_11_VERIFIER 13u
+constexpr unsigned LEVEL_11_VERIFIER = 13;
 
 static const struct bytes verifier_key = {(const uint8_t *)"v", 1};
 

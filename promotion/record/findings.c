@@ -29,7 +29,7 @@
  * in the records. */
 
 /* For each manifest, of which an image can have thousands (store/catalog/content/walk_budget.h). */
-#define FREE_STEPS 64u
+constexpr unsigned FREE_STEPS = 64;
 
 /* --- attached evidence ------------------------------------------------------------------------ */
 
@@ -106,8 +106,8 @@ static void add_referrers_and_tagged(struct catalog_txn *txn, struct bytes repos
  * descriptor name the image, and the index's record has their hash. Other tools add annotations of
  * their own, which change the hash; then all of the few attestations are taken, and verification
  * finds out which are about the image. */
-#define OTHER_PARTS_MAX 16
-#define PARTS_MAX       200 /* Entries of the index to search for each image in it. */
+constexpr int OTHER_PARTS_MAX = 16;
+constexpr int PARTS_MAX = 200; /* Entries of the index to search for each image in it. */
 
 /* Add the attestations in the index that have this note (0: any). Returns their number. */
 static size_t add_noted(const struct manifest_record *index, const struct digest *subject,

@@ -21,13 +21,13 @@ struct evidence_finding;
 struct manifest_record;
 struct unpacker;
 
-#define FINDING_KEPT_MS      ((uint64_t)30 * 24 * 3600 * 1000)
-#define FINDINGS_MAX         1000                      /* Pieces of evidence of one digest. */
-#define FINDINGS_FACTS_MAX   2000                      /* In all of these; gates compare them. */
-#define FINDINGS_DETAILS_MAX ((size_t)4 * 1024 * 1024) /* In all of these, for each gate. */
-#define FINDING_SIZE_MAX     ((size_t)384 * 1024)      /* Packed; a command takes it. */
-#define FINDING_REFUSALS_MAX 16                        /* Kept of one piece of evidence. */
-#define FINDING_CODE_MAX     64
+constexpr uint64_t FINDING_KEPT_MS = (uint64_t)30 * 24 * 3600 * 1000;
+constexpr int FINDINGS_MAX = 1000;                       /* Pieces of evidence of one digest. */
+constexpr int FINDINGS_FACTS_MAX = 2000;                 /* In all of these; gates compare them. */
+constexpr size_t FINDINGS_DETAILS_MAX = 4 * 1024 * 1024; /* In all of these, for each gate. */
+constexpr size_t FINDING_SIZE_MAX = 384 * 1024;          /* Packed; a command takes it. */
+constexpr int FINDING_REFUSALS_MAX = 16;                 /* Kept of one piece of evidence. */
+constexpr int FINDING_CODE_MAX = 64;
 
 /* Evidence that was refused. Bytes are borrowed from the transaction. */
 struct finding_refusal {

@@ -28,11 +28,11 @@ enum hold_kind : uint8_t {
     HOLD_AUTOMATIC,  /* Automatic promotions wait: the stage was rolled back. */
 };
 
-#define HOLD_REASON_MAX 512
-#define HOLDS_MAX       1000
+constexpr int HOLD_REASON_MAX = 512;
+constexpr int HOLDS_MAX = 1000;
 /* Within HOLDS_MAX, these limit the freezes and quarantines of all teams, and of one account. */
-#define TEAM_HOLDS_MAX    400
-#define ACCOUNT_HOLDS_MAX 100
+constexpr int TEAM_HOLDS_MAX = 400;
+constexpr int ACCOUNT_HOLDS_MAX = 100;
 
 struct hold {
     struct bytes id; /* PROMOTION_ID_SIZE, made by the proposer. */

@@ -42,10 +42,10 @@ enum error idempotency_find(struct catalog_txn *txn, struct bytes actor, struct 
 }
 
 /* "t", NUL, eight bytes of index big-endian, NUL, actor, NUL, key. */
-#define AGE_NAMES_AT (2u + 8u + 1u)
+constexpr unsigned AGE_NAMES_AT = 2 + 8 + 1;
 
 /* "k", NUL, actor, NUL, key. */
-#define NAME_NAMES_AT 2u
+constexpr unsigned NAME_NAMES_AT = 2;
 
 static struct bytes actor_in(struct bytes key, size_t names_at)
 {

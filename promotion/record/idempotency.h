@@ -12,9 +12,9 @@
 struct catalog_txn;
 struct digest;
 
-#define IDEMPOTENCY_KEPT 10000u
+constexpr unsigned IDEMPOTENCY_KEPT = 10000;
 /* From LEVEL_11 on, so many more are stored and then deleted at once. */
-#define IDEMPOTENCY_BATCH 100u
+constexpr unsigned IDEMPOTENCY_BATCH = 100;
 
 /* request_hash: the hash of the request that used it. ids is borrowed, and read with
  * linked_id(). From LEVEL_10 on, it has one id for each stage of the request. May return

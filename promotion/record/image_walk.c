@@ -11,10 +11,10 @@
 #include "store/catalog/content/walk_budget.h"
 #include "store/catalog/level.h"
 
-#define DEPTH_BEFORE     3              /* The depth limit below LEVEL_8. */
-#define MANIFESTS_MAX    REFERENCES_MAX /* The largest index, and its images. */
-#define MANIFESTS_BEFORE 1000           /* Below LEVEL_7. */
-#define EDGES_MAX        100000         /* In all manifests. Each costs a look-up, also in apply. */
+constexpr int DEPTH_BEFORE = 3;               /* The depth limit below LEVEL_8. */
+constexpr int MANIFESTS_MAX = REFERENCES_MAX; /* The largest index, and its images. */
+constexpr int MANIFESTS_BEFORE = 1000;        /* Below LEVEL_7. */
+constexpr int EDGES_MAX = 100000; /* In all manifests. Each costs a look-up, also in apply. */
 
 struct walk {
     struct catalog_txn *txn;

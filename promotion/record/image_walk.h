@@ -14,7 +14,7 @@ struct reference;
 
 /* The feature level from which gates check each image of an index where they used to check only the
  * index, and see the attestations that BuildKit puts into it. */
-#define IMAGE_PARTS_LEVEL 3u
+constexpr unsigned IMAGE_PARTS_LEVEL = 3;
 
 struct image_manifest {
     const struct digest *digest;

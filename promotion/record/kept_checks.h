@@ -11,7 +11,7 @@
 
 struct catalog_txn;
 
-#define KEPT_CHECKS_MAX 400u /* The most checks that are kept for one promotion. */
+constexpr unsigned KEPT_CHECKS_MAX = 400; /* The most checks that are kept for one promotion. */
 
 struct kept_check {
     struct digest digest;

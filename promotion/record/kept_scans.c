@@ -13,9 +13,9 @@
 
 /* TABLE_PROMOTIONS, "e" id -> JSON. It is no part of the record, which lists load often. */
 
-#define KEPT_MAX     ((size_t)1024 * 1024)       /* Bytes of entries. */
-#define SEARCHED_MAX ((size_t)128 * 1024 * 1024) /* Bytes of rows, in one search. */
-#define AS_TEXT      (JSON_COMPACT | JSON_SORT_KEYS)
+constexpr size_t KEPT_MAX = 1024 * 1024;           /* Bytes of entries. */
+constexpr size_t SEARCHED_MAX = 128 * 1024 * 1024; /* Bytes of rows, in one search. */
+constexpr size_t AS_TEXT = JSON_COMPACT | JSON_SORT_KEYS;
 
 static struct table_key key_of(struct bytes id)
 {

@@ -22,9 +22,10 @@
 /* TABLE_PROMOTIONS: "p" id -> record, and "o" id -> "" for open ones. Other keys belong to
  * revisions.c, kept_scans.c and kept_checks.c. */
 
-#define RECORD_VERSION 3
-#define RECORD_FIELDS  26 /* Then needs_right, linked and the rollback, as far as they are set. */
-#define ITEM_FIELDS    7
+constexpr int RECORD_VERSION = 3;
+constexpr int RECORD_FIELDS =
+    26; /* Then needs_right, linked and the rollback, as far as they are set. */
+constexpr int ITEM_FIELDS = 7;
 
 const char *promotion_state_name(enum promotion_state state)
 {

@@ -14,17 +14,18 @@
 
 struct unpacker;
 
-#define PROMOTION_ID_SIZE     26  /* A ULID: sorts by its time of creation. */
-#define PROMOTION_ITEMS_MAX   200 /* That enter a stage. As many may leave it in a rollback. */
-#define PROMOTION_SIZE_MAX    (2 * PROMOTION_ITEMS_MAX)
-#define PROMOTION_TAGS_MAX    16 /* The most tags of one item. */
-#define PROMOTION_TEXT_MAX    1024
-#define PROMOTION_REFUSAL_MAX 2048 /* Its text, which may be that of a gate. */
-#define PROMOTION_KEY_MAX     128
-#define ANSWERS_MAX           ((size_t)8 * 1024)
-#define APPROVALS_MAX         256
-#define OVERRIDES_MAX         64
-#define PROMOTION_RECORD_MAX  (2u * 1024 * 1024)
+constexpr int PROMOTION_ID_SIZE = 26; /* A ULID: sorts by its time of creation. */
+constexpr int PROMOTION_ITEMS_MAX =
+    200; /* That enter a stage. As many may leave it in a rollback. */
+constexpr int PROMOTION_SIZE_MAX = 2 * PROMOTION_ITEMS_MAX;
+constexpr int PROMOTION_TAGS_MAX = 16; /* The most tags of one item. */
+constexpr int PROMOTION_TEXT_MAX = 1024;
+constexpr int PROMOTION_REFUSAL_MAX = 2048; /* Its text, which may be that of a gate. */
+constexpr int PROMOTION_KEY_MAX = 128;
+constexpr size_t ANSWERS_MAX = 8 * 1024;
+constexpr int APPROVALS_MAX = 256;
+constexpr int OVERRIDES_MAX = 64;
+constexpr unsigned PROMOTION_RECORD_MAX = 2 * 1024 * 1024;
 
 /* The ID and type of the built-in check that compares a plan with the stage's record. */
 #define HISTORY_CHECK "history"

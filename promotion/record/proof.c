@@ -30,10 +30,10 @@
 
 /* TABLE_PROOFS: "a" id -> the request; "s" id member -> a statement. */
 
-#define STATEMENT_BEFORE (16u * 1024) /* The limit below LEVEL_7. */
-#define DIGESTS_SIZE_MAX ((size_t)CLOSURE_DIGESTS_MAX * (DIGEST_RAW_MAX + 1))
-#define ASK_SIZE_MAX     (DIGESTS_SIZE_MAX + 1024)
-#define ASK_FIELDS       10
+constexpr unsigned STATEMENT_BEFORE = 16 * 1024; /* The limit below LEVEL_7. */
+constexpr size_t DIGESTS_SIZE_MAX = (size_t)CLOSURE_DIGESTS_MAX * (DIGEST_RAW_MAX + 1);
+constexpr size_t ASK_SIZE_MAX = DIGESTS_SIZE_MAX + 1024;
+constexpr int ASK_FIELDS = 10;
 
 static_assert(ASK_SIZE_MAX + TABLE_KEY_MAX < RECORD_SIZE_MAX, "a record holds each request");
 

@@ -22,13 +22,13 @@
 
 struct command_id;
 
-#define PROOF_CHALLENGE_SIZE 32
-#define PROOF_STATEMENT_MAX  (32u * 1024)
-#define PROOF_DAMAGED_MAX    50
-#define PROOF_BITS_MAX       ((CLOSURE_DIGESTS_MAX + 7) / 8)
-#define PROOFS_KEPT          100u
+constexpr int PROOF_CHALLENGE_SIZE = 32;
+constexpr unsigned PROOF_STATEMENT_MAX = 32 * 1024;
+constexpr int PROOF_DAMAGED_MAX = 50;
+constexpr int PROOF_BITS_MAX = (CLOSURE_DIGESTS_MAX + 7) / 8;
+constexpr unsigned PROOFS_KEPT = 100;
 /* Members may answer for this long (log time). */
-#define PROOF_OPEN_MS (3600u * 1000)
+constexpr unsigned PROOF_OPEN_MS = 3600 * 1000;
 
 struct proof {
     struct bytes id; /* A ULID. */

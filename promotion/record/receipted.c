@@ -16,11 +16,11 @@
  *   "p" promotion id   -> nothing; for images that wait
  *   "n"                -> the number of these, unless it is 0 */
 
-#define STAGE_FIELDS 4
-#define IMAGE_FIELDS 9
-#define RECORD_MAX   (2048 + (size_t)RECEIPTED_PARTS_MAX * (DIGEST_RAW_MAX + 3))
-#define ID_SIZE      33u /* A packed SHA-256. */
-#define WAITING_KEY  BYTES_LITERAL("n")
+constexpr int STAGE_FIELDS = 4;
+constexpr int IMAGE_FIELDS = 9;
+constexpr size_t RECORD_MAX = 2048 + (size_t)RECEIPTED_PARTS_MAX * (DIGEST_RAW_MAX + 3);
+constexpr unsigned ID_SIZE = 33; /* A packed SHA-256. */
+#define WAITING_KEY BYTES_LITERAL("n")
 
 /* Releases value. */
 static void put(struct catalog_txn *txn, const struct table_key *key, struct buffer *value)

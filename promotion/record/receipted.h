@@ -33,7 +33,7 @@ void receipted_stages_delete(struct catalog_txn *txn, struct bytes pipeline);
 /* --- images ----------------------------------------------------------------------------------- */
 
 /* The manifests of one image that get a receipt: its root, and its platforms. */
-#define RECEIPTED_PARTS_MAX 256u
+constexpr unsigned RECEIPTED_PARTS_MAX = 256;
 
 struct receipted_image {
     struct digest id; /* receipted_image_name() */

@@ -9,7 +9,7 @@
 
 #include <string.h>
 
-#define SEARCHED_MAX 2000u /* Audit records. */
+constexpr unsigned SEARCHED_MAX = 2000; /* Audit records. */
 
 static bool is_refusal(const struct audit_record *record)
 {

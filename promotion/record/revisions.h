@@ -31,7 +31,7 @@ struct revision_series {
     char id[PIPELINE_NAME_MAX + sizeof "@18446744073709551615"];
 };
 
-#define REVISIONS_NOW (UINT64_MAX - 1)
+constexpr uint64_t REVISIONS_NOW = UINT64_MAX - 1;
 
 /* The series that the name stood for at this time of the log, or at REVISIONS_NOW. */
 struct revision_series revisions_series(struct catalog_txn *txn, struct bytes pipeline,

@@ -9,7 +9,7 @@
 #include <string.h>
 
 /* Bounds the work for a report with thousands of findings that share thousands of aliases. */
-#define ALIASES_MAX 64u
+constexpr unsigned ALIASES_MAX = 64;
 
 json_t *scan_exceptions_for(struct catalog_txn *txn, struct bytes repository, uint64_t now_ms)
 {

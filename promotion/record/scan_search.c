@@ -14,7 +14,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define VERSIONS_MAX 50u /* The most versions that are listed for one package in one image. */
+constexpr unsigned VERSIONS_MAX =
+    50; /* The most versions that are listed for one package in one image. */
 
 /* --- entries ---------------------------------------------------------------------------------- */
 

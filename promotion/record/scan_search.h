@@ -9,7 +9,7 @@
 /* Search for scan reports that name a vulnerability or a package, in the facts that findings keep
  * of them (promotion/evidence/scan_list.h). */
 
-#define SCAN_QUERY_MAX 200u
+constexpr unsigned SCAN_QUERY_MAX = 200;
 
 /* A vulnerability of a package. */
 struct scan_entry {

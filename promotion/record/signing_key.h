@@ -14,7 +14,7 @@
  * so no earlier state of the cluster reveals a later key. All bytes that the functions below return
  * are borrowed from the transaction. */
 
-#define FORMER_SIGNING_KEYS_MAX 100u
+constexpr unsigned FORMER_SIGNING_KEYS_MAX = 100;
 
 struct command_id;
 

@@ -4,10 +4,10 @@
 #include "promotion/record/promotion.h"
 
 /* Costs, roughly in microseconds. */
-#define VISIT_COST  50u
-#define DIGEST_COST 3u /* A manifest or blob that moves. */
-#define LAYER_COST  1u
-#define LARGE_COST  50000u
+constexpr unsigned VISIT_COST = 50;
+constexpr unsigned DIGEST_COST = 3; /* A manifest or blob that moves. */
+constexpr unsigned LAYER_COST = 1;
+constexpr unsigned LARGE_COST = 50000;
 
 static void add_visit(void *data, const struct image_manifest *manifest)
 {

@@ -14,12 +14,12 @@ struct digest;
 
 enum status_state : uint8_t { STATUS_PENDING = 1, STATUS_SUCCESS, STATUS_FAILURE, STATUS_ERROR };
 
-#define STATUS_CONTEXT_MAX 128
-#define STATUS_URL_MAX     1024
-#define STATUS_TEXT_MAX    512
+constexpr int STATUS_CONTEXT_MAX = 128;
+constexpr int STATUS_URL_MAX = 1024;
+constexpr int STATUS_TEXT_MAX = 512;
 /* The limit for one reporter, digest and scope, so that no reporter can fill the state with claims
  * or crowd out others. */
-#define STATUSES_PER_REPORTER_MAX 256
+constexpr int STATUSES_PER_REPORTER_MAX = 256;
 
 struct status_record {
     struct bytes context;

@@ -17,7 +17,7 @@
 struct catalog_txn;
 struct image_manifest;
 
-#define SUBCHARTS_TEXT_MAX ((size_t)64 * 1024) /* Bytes of a description. */
+constexpr size_t SUBCHARTS_TEXT_MAX = 64 * 1024; /* Bytes of a description. */
 
 /* These findings depend on no keys, so they have this constant in place of a revision of keys. */
 struct digest subcharts_trust(void);

@@ -16,8 +16,8 @@ enum webhook_answer_state : uint8_t {
     WEBHOOK_FAILED, /* All attempts failed. */
 };
 
-#define WEBHOOK_TEXT_MAX    1536
-#define WEBHOOK_TEXT_BEFORE 256 /* The limit below LEVEL_7. */
+constexpr int WEBHOOK_TEXT_MAX = 1536;
+constexpr int WEBHOOK_TEXT_BEFORE = 256; /* The limit below LEVEL_7. */
 
 struct webhook_answer {
     enum webhook_answer_state state;

@@ -9,8 +9,9 @@
 
 #include <stdio.h>
 
-#define NEIGHBOURS_MAX 500u /* The most tags that are searched on each side of a name's own. */
-#define MOVES_MAX      100u /* The most rebuilds under one tag that are read. */
+constexpr unsigned NEIGHBOURS_MAX =
+    500; /* The most tags that are searched on each side of a name's own. */
+constexpr unsigned MOVES_MAX = 100; /* The most rebuilds under one tag that are read. */
 
 /* --- names ------------------------------------------------------------------------------------ */
 

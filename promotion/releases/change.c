@@ -4,7 +4,7 @@
 #include "promotion/releases/build_name.h"
 #include "store/catalog/content/manifests.h"
 
-#define SHORT_DIGEST_SIZE 19u /* "sha256:" and twelve digits. */
+constexpr unsigned SHORT_DIGEST_SIZE = 19; /* "sha256:" and twelve digits. */
 
 const char *release_change_name(enum release_change change)
 {

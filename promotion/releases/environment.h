@@ -32,7 +32,8 @@ enum error environment_of_revision(struct catalog_txn *txn, const struct pipelin
                                    const struct stage *stage, uint64_t revision,
                                    struct environment_instant *out, struct reason *why);
 
-#define ENVIRONMENT_REVISION_UNKNOWN UINT64_MAX /* The promotions of that time were cut. */
+constexpr uint64_t ENVIRONMENT_REVISION_UNKNOWN =
+    UINT64_MAX; /* The promotions of that time were cut. */
 /* The revision of the stage at that instant; 0 if nothing had been promoted to it. */
 uint64_t environment_revision(struct catalog_txn *txn, const struct pipeline *pipeline,
                               const struct stage *stage, const struct environment_instant *instant);

@@ -10,7 +10,7 @@
 
 /* --- sources and chart-images ----------------------------------------------------------------- */
 
-#define PROMOTION_READS 20u /* What loading a promotion counts as. */
+constexpr unsigned PROMOTION_READS = 20; /* What loading a promotion counts as. */
 
 /* The last events of an image in a repository. A time of 0 means that there was no such event. */
 struct image_history {
@@ -107,7 +107,7 @@ enum presence level_8_presence(struct catalog_txn *txn, const struct stage *stag
 
 /* --- retention -------------------------------------------------------------------------------- */
 
-#define SEARCHED_MAX 10000u /* Tags to search for the last promotions. */
+constexpr unsigned SEARCHED_MAX = 10000; /* Tags to search for the last promotions. */
 
 uint64_t level_8_revisions_since(struct catalog_txn *txn, const struct stage *stage,
                                  struct bytes repository)

@@ -14,7 +14,7 @@
  *     [[tag, digest, is major], ...]]]
  * The key has the time and not the index, because several commands may share an index. */
 
-#define RECORD_MAX ((size_t)64 * 1024)
+constexpr size_t RECORD_MAX = 64 * 1024;
 
 static struct table_key change_key_of(struct bytes repository, uint64_t time_ms)
 {

@@ -15,7 +15,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define SAME_COMMIT_MAX 1000u /* The most images of one commit that are searched. */
+constexpr unsigned SAME_COMMIT_MAX = 1000; /* The most images of one commit that are searched. */
 
 struct comparison {
     struct releases target;

@@ -16,7 +16,7 @@ struct stage;
 struct withdrawal;
 
 /* The records that one check may read for all its images together, because it runs in apply. */
-#define PRESENCE_READS_MAX ((size_t)100000)
+constexpr size_t PRESENCE_READS_MAX = 100000;
 
 enum presence {
     PRESENCE_IN_STAGE,

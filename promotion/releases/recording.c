@@ -10,7 +10,7 @@
 #include <stdio.h>
 
 /* The most moves that are examined for each tag that a rollback moves. */
-#define IMPLIED_MOVES_MAX 256u
+constexpr unsigned IMPLIED_MOVES_MAX = 256;
 
 /* --- withdrawals ------------------------------------------------------------------------------ */
 

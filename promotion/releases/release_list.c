@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define COMMIT_DIGITS_MIN 7u
-#define YEAR_MIN          1970u
+constexpr unsigned COMMIT_DIGITS_MIN = 7;
+constexpr unsigned YEAR_MIN = 1970;
 
 /* --- tags and versions ------------------------------------------------------------------------ */
 

@@ -14,10 +14,10 @@
  * a channel points to it. One of the current releases leads. The rules run in apply, so a change to
  * them needs a feature level. */
 
-#define RELEASE_LINES_MAX    32u /* Releases without a successor. */
-#define RELEASE_CHANNELS_MAX 64u
-#define RELEASES_MAX         (RELEASE_LINES_MAX + RELEASE_CHANNELS_MAX)
-#define RELEASE_TAGS_MAX     32u /* The tags of one image that the rules consider. */
+constexpr unsigned RELEASE_LINES_MAX = 32; /* Releases without a successor. */
+constexpr unsigned RELEASE_CHANNELS_MAX = 64;
+constexpr unsigned RELEASES_MAX = RELEASE_LINES_MAX + RELEASE_CHANNELS_MAX;
+constexpr unsigned RELEASE_TAGS_MAX = 32; /* The tags of one image that the rules consider. */
 
 struct release {
     struct digest digest;

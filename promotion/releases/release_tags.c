@@ -8,7 +8,7 @@
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/tags.h"
 
-#define OWN_TAGS_MAX 1000u /* The most tags that are read for one image. */
+constexpr unsigned OWN_TAGS_MAX = 1000; /* The most tags that are read for one image. */
 
 struct bytes release_tag_of(const struct releases *releases, const struct digest *digest)
 {

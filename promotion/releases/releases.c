@@ -15,7 +15,7 @@
 #include <string.h>
 
 /* A service that does not change gets the ID of every commit of a monorepo. */
-#define COMMIT_TAGS_MAX 1000u
+constexpr unsigned COMMIT_TAGS_MAX = 1000;
 
 /* --- the tags of an image --------------------------------------------------------------------- */
 

@@ -10,9 +10,9 @@
 #include <stdlib.h>
 
 /* The earlier moves of a channel show which release took it from which. */
-#define MOVES_OF_TAG_MAX 64u
-#define MOVES_MAX        (2 * REPLAY_TAGS_MAX)
-#define LOOKUPS_MAX      2000u /* In the search for older channels. */
+constexpr unsigned MOVES_OF_TAG_MAX = 64;
+constexpr unsigned MOVES_MAX = 2 * REPLAY_TAGS_MAX;
+constexpr unsigned LOOKUPS_MAX = 2000; /* In the search for older channels. */
 
 /* A tag was set. */
 struct move {

@@ -11,7 +11,7 @@
 
 struct releases;
 
-#define REPLAY_TAGS_MAX 1000u /* The newest ones. */
+constexpr unsigned REPLAY_TAGS_MAX = 1000; /* The newest ones. */
 
 /* Let the tags that were set after after_ms, up to the instant, enter releases->list. If there are
  * more than REPLAY_TAGS_MAX, it also adds the older channels that have no digit. */

@@ -11,8 +11,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define CHANGES_MAX  1000u /* The most changes of a repository that are searched for a rollback. */
-#define UNDOINGS_MAX 32u   /* The most withdrawals of one image that are traced back. */
+constexpr unsigned CHANGES_MAX =
+    1000; /* The most changes of a repository that are searched for a rollback. */
+constexpr unsigned UNDOINGS_MAX = 32; /* The most withdrawals of one image that are traced back. */
 
 /* --- undoing a rollback ----------------------------------------------------------------------- */
 

@@ -12,9 +12,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define AT(ms)       (&(const struct environment_instant){.time_ms = (ms)})
-#define OWN_TAGS_MAX 1000u /* The most tags that are read for one image. */
-#define NEW_TAGS_MAX 256u  /* The most tags that a rollback gains with one new plan. */
+#define AT(ms) (&(const struct environment_instant){.time_ms = (ms)})
+constexpr unsigned OWN_TAGS_MAX = 1000; /* The most tags that are read for one image. */
+constexpr unsigned NEW_TAGS_MAX = 256;  /* The most tags that a rollback gains with one new plan. */
 
 /* --- what has happened since the request ------------------------------------------------------ */
 

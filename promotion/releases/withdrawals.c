@@ -17,10 +17,10 @@
 
 /* TABLE_WITHDRAWALS: repository, digest, time -> [state, index, promotion]. */
 
-#define IMPLIED_SIZE_MAX (SIZE_MAX / 8)
+constexpr size_t IMPLIED_SIZE_MAX = SIZE_MAX / 8;
 /* Limits for a repository that is not migrated yet. */
-#define UNRECORDED_TAGS_MAX  1000u
-#define UNRECORDED_MOVES_MAX 2000u
+constexpr unsigned UNRECORDED_TAGS_MAX = 1000;
+constexpr unsigned UNRECORDED_MOVES_MAX = 2000;
 
 bool withdrawal_is_in_force(const struct withdrawal *withdrawal)
 {

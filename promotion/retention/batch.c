@@ -25,7 +25,7 @@
 
 #include <stdlib.h>
 
-#define DAY_MS (24ull * 3600 * 1000)
+constexpr uint64_t DAY_MS = 24 * 3600 * 1000;
 
 static void pack_names(struct buffer *out, const struct bytes *names, size_t n)
 {

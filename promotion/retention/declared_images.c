@@ -15,9 +15,9 @@
 #include <string.h>
 
 /* This runs in apply, so a change of these numbers needs a feature level. */
-#define FIRST_TAGS     4u
-#define WORK_MAX       50000u /* A repository or a tag counts as 1. */
-#define BYTES_PER_WORK 256u   /* Parsing this many bytes of annotations counts as 1. */
+constexpr unsigned FIRST_TAGS = 4;
+constexpr unsigned WORK_MAX = 50000;     /* A repository or a tag counts as 1. */
+constexpr unsigned BYTES_PER_WORK = 256; /* Parsing this many bytes of annotations counts as 1. */
 
 struct search {
     struct catalog_txn *txn;

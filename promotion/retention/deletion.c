@@ -23,10 +23,10 @@
 #include "store/catalog/stamps.h"
 #include "store/catalog/untagged_lifetime.h"
 
-#define RESTORED_MS          (7ull * 24 * 3600 * 1000)
-#define INTERVALS_MAX        100000u /* The most tag history that one question reads. */
-#define STEPS_PER_SEARCH     100u
-#define INTERVALS_PER_SEARCH 256u
+constexpr uint64_t RESTORED_MS = 7 * 24 * 3600 * 1000;
+constexpr unsigned INTERVALS_MAX = 100000; /* The most tag history that one question reads. */
+constexpr unsigned STEPS_PER_SEARCH = 100;
+constexpr unsigned INTERVALS_PER_SEARCH = 256;
 
 struct question {
     struct deletion *deletion;

@@ -62,11 +62,11 @@ struct deletion {
 };
 
 /* Such a search costs about as much as this many decisions without one. */
-#define DELETION_SEARCH_WORK 8u
+constexpr unsigned DELETION_SEARCH_WORK = 8;
 
 /* Some clients push each platform under the tag, and the index last. So even with ignores_limit, an
  * image is kept this long after it has lost its tag. */
-#define DELETION_SETTLE_MS 10000u
+constexpr unsigned DELETION_SETTLE_MS = 10000;
 
 struct keep_decision {
     enum keep_reason reason;

@@ -24,10 +24,10 @@
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
 
-#define WORK_MAX 1000u /* The work limit for one search, measured in manifests. */
+constexpr unsigned WORK_MAX = 1000; /* The work limit for one search, measured in manifests. */
 /* Packed references of the manifests in one entry: a few thousand digests, each of which costs
  * apply an update. The last manifest may exceed it. */
-#define EXPIRE_BYTES (64u * 1024)
+constexpr unsigned EXPIRE_BYTES = 64 * 1024;
 
 size_t expire_search(struct catalog_txn *txn, uint64_t by_ms, struct table_key *place,
                      struct content_name out[EXPIRE_BATCH])

@@ -10,7 +10,7 @@ struct catalog_txn;
 struct command_id;
 struct table_key;
 
-#define EXPIRE_BATCH 32u
+constexpr unsigned EXPIRE_BATCH = 32;
 
 /* Find untagged manifests that may be deleted at the time of day by_ms, and return their number.
  * The work is bounded: the search begins after *place and advances it, or empties it at the end of

@@ -19,7 +19,7 @@
 
 #include <stdlib.h>
 
-#define SIBLINGS_MAX 32u /* Tags of the same image to look at. */
+constexpr unsigned SIBLINGS_MAX = 32; /* Tags of the same image to look at. */
 
 bool keep_governs(const struct retention_scope *scope, const struct retention_rule *rule,
                   struct bytes tag, const struct digest *digest)

@@ -32,13 +32,13 @@
 #include <stdlib.h>
 
 /* Repositories with the same image to search for those of later stages. */
-#define USERS_MAX 1000u
+constexpr unsigned USERS_MAX = 1000;
 /* Leases of a repository to search for indexes, and manifests in these. */
-#define LEASES_MAX 10000u
-#define PARTS_MAX  10000u
+constexpr unsigned LEASES_MAX = 10000;
+constexpr unsigned PARTS_MAX = 10000;
 /* Below LEVEL_8, the references of manifests are searched only down to these depths. */
-#define LEASE_DEPTH_BEFORE 0u
-#define HOLD_DEPTH_BEFORE  1u
+constexpr unsigned LEASE_DEPTH_BEFORE = 0;
+constexpr unsigned HOLD_DEPTH_BEFORE = 1;
 
 /* --- the repository --------------------------------------------------------------------------- */
 

@@ -33,8 +33,8 @@
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
-#define BYTES_PER_WORK 2048u
-#define PIPELINE_WORK  32u /* The work that parsing one pipeline counts as. */
+constexpr unsigned BYTES_PER_WORK = 2048;
+constexpr unsigned PIPELINE_WORK = 32; /* The work that parsing one pipeline counts as. */
 
 struct pruning {
     struct catalog_txn *txn;
@@ -284,7 +284,7 @@ static const struct kind {
     {HISTORY_PROMOTIONS, TABLE_RELEASE_LISTS, NULL, release_list_judge, NULL},
     {HISTORY_PROMOTIONS, TABLE_WITHDRAWALS, NULL, withdrawal_judge, NULL},
 };
-#define KINDS_N (sizeof kinds / sizeof kinds[0])
+constexpr size_t KINDS_N = sizeof kinds / sizeof kinds[0];
 
 uint64_t history_count(struct catalog_txn *txn, enum history_part part)
 {

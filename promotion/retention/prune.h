@@ -16,7 +16,7 @@
 struct command_id;
 
 /* The work of one search or command, in small records; large ones count as several. */
-#define PRUNE_WORK_MAX 256u
+constexpr unsigned PRUNE_WORK_MAX = 256;
 
 /* A place in the history; zeros: its beginning. */
 struct prune_place {

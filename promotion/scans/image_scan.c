@@ -26,13 +26,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#define COST_MAX      ((size_t)8 * 1024 * 1024) /* The cost limit for one image. */
-#define LIST_MAX      ((size_t)7 * 1024 * 1024) /* Bytes of the listed findings. */
-#define MANIFEST_COST 4096u
-#define WALK_COST     256u
-#define ENTRY_COST    32u
-#define ENTRIES_MAX   500000u /* That are read from blobs for one image. */
-#define UNPACKED_MAX  16u     /* Blobs whose advisories are read for one image. */
+constexpr size_t COST_MAX = 8 * 1024 * 1024; /* The cost limit for one image. */
+constexpr size_t LIST_MAX = 7 * 1024 * 1024; /* Bytes of the listed findings. */
+constexpr unsigned MANIFEST_COST = 4096;
+constexpr unsigned WALK_COST = 256;
+constexpr unsigned ENTRY_COST = 32;
+constexpr unsigned ENTRIES_MAX = 500000; /* That are read from blobs for one image. */
+constexpr unsigned UNPACKED_MAX = 16;    /* Blobs whose advisories are read for one image. */
 
 /* --- platforms that are not here -------------------------------------------------------------- */
 

@@ -6,8 +6,8 @@
 
 /* What a scan result says that the result before it did not. Pure; any thread. */
 
-#define SCAN_CHANGES_NAMED_MAX 200u                 /* Vulnerabilities that one list names. */
-#define SCAN_CHANGES_MAX       ((size_t)256 * 1024) /* A list as JSON text has fewer bytes. */
+constexpr unsigned SCAN_CHANGES_NAMED_MAX = 200; /* Vulnerabilities that one list names. */
+constexpr size_t SCAN_CHANGES_MAX = 256 * 1024;  /* A list as JSON text has fewer bytes. */
 
 /* Compare the full details (promotion/evidence/report.c) of two results of one image. Returns a
  * list, which the caller owns, of the vulnerabilities that are new, more severe, or fixable for the

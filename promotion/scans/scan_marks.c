@@ -19,11 +19,11 @@
  *   "v" period "#singles" -> [day, the number that were used on it]
  *   "v" period pipeline stage vulnerability -> nothing (below LEVEL_8) */
 
-#define MARKS     BYTES_LITERAL("v")
-#define DAY_MS    ((uint64_t)24 * 3600 * 1000)
-#define PERIOD_MS (30 * DAY_MS)
-#define HASH_SIZE 7u
-#define MARK_SIZE ((size_t)HASH_SIZE + 1)
+#define MARKS BYTES_LITERAL("v")
+constexpr uint64_t DAY_MS = 24 * 3600 * 1000;
+constexpr uint64_t PERIOD_MS = 30 * DAY_MS;
+constexpr unsigned HASH_SIZE = 7;
+constexpr size_t MARK_SIZE = (size_t)HASH_SIZE + 1;
 
 static struct table_key key_in(uint64_t period, struct bytes name)
 {

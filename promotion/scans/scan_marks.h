@@ -13,8 +13,8 @@ struct command_context;
 struct write_rule;
 
 /* The most marks for one repository in 30 days. A further mark removes the oldest. */
-#define SCAN_MARKS_MAX   1000u
-#define SCAN_SINGLES_MAX 1000u /* See scan_marks_take_singles(). */
+constexpr unsigned SCAN_MARKS_MAX = 1000;
+constexpr unsigned SCAN_SINGLES_MAX = 1000; /* See scan_marks_take_singles(). */
 
 /* The marks of one repository, while they are changed. */
 struct scan_marks {

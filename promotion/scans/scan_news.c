@@ -34,10 +34,11 @@
  * repositories, so a record can stand for more vulnerabilities ("more") and more repositories
  * ("other_places") than its first. */
 
-#define LOOKS_MAX    20000u /* For one result: manifests in the search for an index. */
-#define RECORDS_MAX  10u    /* For one result and repository. */
-#define SEPARATE_MAX 50u    /* Repositories of one image that get records and marks of their own. */
-#define GROUP_MAX    500u   /* The others share records, this many each. */
+constexpr unsigned LOOKS_MAX = 20000; /* For one result: manifests in the search for an index. */
+constexpr unsigned RECORDS_MAX = 10;  /* For one result and repository. */
+constexpr unsigned SEPARATE_MAX =
+    50; /* Repositories of one image that get records and marks of their own. */
+constexpr unsigned GROUP_MAX = 500; /* The others share records, this many each. */
 
 struct news {
     const struct command_context *context;

@@ -13,7 +13,7 @@
 
 #include <string.h>
 
-#define NAMES_SHOWN 8
+constexpr int NAMES_SHOWN = 8;
 
 /* Returns NAME for "group:NAME", and NULL for the name of a user. */
 static const char *group_of(const json_t *entry)

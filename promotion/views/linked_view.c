@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "base/json.h"
 
-#define SUMMARY_MAX 4096
+constexpr int SUMMARY_MAX = 4096;
 
 /* From the best to the worst. */
 static const struct {
@@ -14,7 +14,7 @@ static const struct {
               {"awaiting_approval", false}, {"blocked", false},  {"cancelled", true},
               {"rejected", true},           {"superseded", true}};
 
-#define STATES_N (sizeof states / sizeof states[0])
+constexpr size_t STATES_N = sizeof states / sizeof states[0];
 
 /* An unknown state is the worst. */
 static size_t rank_of(const json_t *promotion)

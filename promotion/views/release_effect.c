@@ -8,8 +8,8 @@
 
 #include <string.h>
 
-#define NAMED_MAX   3u /* Releases in one part of the sentence. */
-#define SUMMARY_MAX 4096u
+constexpr unsigned NAMED_MAX = 3; /* Releases in one part of the sentence. */
+constexpr unsigned SUMMARY_MAX = 4096;
 
 /* What becomes of a release that is current before or after the promotion. */
 enum fate {

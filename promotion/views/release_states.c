@@ -9,7 +9,7 @@
 #include <stdlib.h>
 
 /* The most changes that are read for one repository. Older replacements have no known revision. */
-#define CHANGES_MAX 1000u
+constexpr unsigned CHANGES_MAX = 1000;
 
 struct release_states {
     struct releases releases;

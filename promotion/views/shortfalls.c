@@ -15,7 +15,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define EVALUATED_MAX 200u /* Open promotions; each is planned again on the caller's thread. */
+constexpr unsigned EVALUATED_MAX =
+    200; /* Open promotions; each is planned again on the caller's thread. */
 
 static void add(json_t *list, const struct pipeline *pipeline, json_t *what,
                 const struct reason *why)
@@ -174,7 +175,7 @@ json_t *shortfalls_find_refusing_old_workers(struct catalog_txn *txn, struct byt
 /* --- dry runs --------------------------------------------------------------------------------- */
 
 /* A dry run holds up the thread that applies the log. */
-#define DRY_RUN_LOOKS_MAX 25000u
+constexpr unsigned DRY_RUN_LOOKS_MAX = 25000;
 
 /* Not a new password, which is also all that people without rights can try on an account. */
 static bool may_cause_shortfall(const json_t *change)

@@ -9,9 +9,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define CAPTURES_MAX 9
+constexpr int CAPTURES_MAX = 9;
 /* Limits the recursion for a text that nests itself. The rest is shown as it is. */
-#define DEPTH_MAX 16
+constexpr int DEPTH_MAX = 16;
 
 struct match {
     struct bytes captures[CAPTURES_MAX];

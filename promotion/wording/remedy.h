@@ -12,7 +12,7 @@
  * The first four write the result to out, cut it to size bytes with the NUL, and return out. */
 
 /* Has room for every detail and remedy of a gate. */
-#define REMEDY_SIZE 4096
+constexpr int REMEDY_SIZE = 4096;
 
 /* detail: the "detail" of a gate. */
 const char *remedy_reword_detail(const char *detail, char *out, size_t size);

@@ -12,10 +12,10 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define MARK_MAGIC   0x4b52414du /* "MARK" */
-#define MARK_VERSION 1u
-#define MARK_CRC_AT  24u
-#define MARK_SIZE    (MARK_CRC_AT + 4u)
+constexpr unsigned MARK_MAGIC = 0x4b52414d; /* "MARK" */
+constexpr unsigned MARK_VERSION = 1;
+constexpr unsigned MARK_CRC_AT = 24;
+constexpr unsigned MARK_SIZE = MARK_CRC_AT + 4u;
 
 static enum error open_mark(const char *directory, int flags, int *fd, struct reason *why)
 {

@@ -32,8 +32,8 @@
 #include <unistd.h>
 
 /* The space for the seal at the end of each segment. */
-#define SEAL_SIZE (BATCH_HEADER_SIZE + RECORD_HEADER_SIZE)
-#define RETRY_NS  1000000000u
+constexpr unsigned SEAL_SIZE = BATCH_HEADER_SIZE + RECORD_HEADER_SIZE;
+constexpr unsigned RETRY_NS = 1000000000;
 
 /* --- the loop's side ------------------------------------------------------------------------- */
 

@@ -14,8 +14,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SEGMENT_MAGIC   0x474f4c43u /* "CLOG" */
-#define SEGMENT_VERSION 1u
+constexpr unsigned SEGMENT_MAGIC = 0x474f4c43; /* "CLOG" */
+constexpr unsigned SEGMENT_VERSION = 1;
 
 static uint64_t round_up(uint64_t n, uint64_t unit)
 {

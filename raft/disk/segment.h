@@ -34,11 +34,11 @@
  * and it is cut off. Writing one batch never tears both slots, so two bad slots are damage, and
  * refused too. */
 
-#define SEGMENT_PAGE        4096u
-#define SEGMENT_HEADER_SIZE 112u
-#define SLOT_HEADER_SIZE    16u
-#define BATCH_HEADER_SIZE   40u
-#define RECORD_HEADER_SIZE  24u
+constexpr unsigned SEGMENT_PAGE = 4096;
+constexpr unsigned SEGMENT_HEADER_SIZE = 112;
+constexpr unsigned SLOT_HEADER_SIZE = 16;
+constexpr unsigned BATCH_HEADER_SIZE = 40;
+constexpr unsigned RECORD_HEADER_SIZE = 24;
 
 /* Record types beside libraft's 1 to 3. */
 enum { RECORD_TRUNCATE = 0x101, RECORD_RESTART, RECORD_SEAL };
@@ -73,7 +73,7 @@ bool segment_header_is_newer(const uint8_t in[SEGMENT_HEADER_SIZE]);
 /* False: damaged, or newer. */
 bool segment_header_decode(const uint8_t in[SEGMENT_HEADER_SIZE], struct segment_header *out);
 
-#define SEGMENT_NAME_MAX 40
+constexpr int SEGMENT_NAME_MAX = 40;
 /* "segment-0000000000000001". */
 void segment_name(const char *prefix, uint64_t number, char out[SEGMENT_NAME_MAX]);
 
@@ -110,7 +110,7 @@ enum error batch_write(const struct batch *batch, int fd, const struct segment_h
 uint32_t batch_crc(struct bytes batch, uint64_t nonce);
 uint32_t slot_crc(const uint8_t *slot);
 
-#define BATCH_MAGIC 0x48435442u /* "BTCH" */
-#define SLOT_MAGIC  0x544f4c53u /* "SLOT" */
+constexpr unsigned BATCH_MAGIC = 0x48435442; /* "BTCH" */
+constexpr unsigned SLOT_MAGIC = 0x544f4c53;  /* "SLOT" */
 
 #endif

@@ -19,7 +19,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define PIECE_SIZE ((size_t)256 << 10)
+constexpr size_t PIECE_SIZE = 256 << 10;
 
 /* Most of the last segment is zeros. They are not copied, so their pages take no memory. */
 static enum error read_pieces(int fd, struct segment_image *image, struct reason *why)

@@ -8,7 +8,7 @@
 /* A segment file in memory, and the walk over its batches that tells torn from damaged ones
  * (segment.h explains how). Only writes repaired batches. */
 
-#define SEGMENT_REPAIRED_MAX 2
+constexpr int SEGMENT_REPAIRED_MAX = 2;
 
 struct segment_image {
     struct segment_header header;

@@ -18,7 +18,7 @@
  * against 137 us). Page by page, because the kernel caches the data of one call as one piece: an
  * append of a few hundred bytes would then walk through all blocks of a piece of a megabyte. */
 
-#define SYNC_EVERY (1u << 20)
+constexpr unsigned SYNC_EVERY = 1 << 20;
 
 static bool is_full(int errnum)
 {

@@ -19,7 +19,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define RETRY_NS 1000000000u
+constexpr unsigned RETRY_NS = 1000000000;
 
 static void remove_file(const char *directory, const char *prefix, uint64_t number)
 {

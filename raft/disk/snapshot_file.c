@@ -48,7 +48,7 @@ enum error snapshot_token_parse(const struct raft_buffer *buf, uint64_t *index, 
 
 /* --- configurations -------------------------------------------------------------------------- */
 
-#define CONFIGURATION_FORMAT 1
+constexpr int CONFIGURATION_FORMAT = 1;
 
 /* One server: id, address with its NUL, role. False: the rest of the input is too short. */
 static bool decode_server(struct bytes *in, struct raft_configuration *out)
@@ -93,7 +93,7 @@ enum error configuration_decode(struct bytes encoded, struct raft_configuration 
 
 /* --- writing --------------------------------------------------------------------------------- */
 
-#define WRITE_BEHIND (4u * 1024 * 1024)
+constexpr unsigned WRITE_BEHIND = 4 * 1024 * 1024;
 
 /* Start writing each piece to the disk at once, and wait for it one piece later: a single sync of a
  * large snapshot would delay every sync of the log. The sync at the end is still needed, but it

@@ -15,8 +15,8 @@
  * Numbers are little-endian. Any flipped bit, a missing end or anything after the trailer is
  * ERROR_CORRUPT. The file names no member, so its bytes are the same on all of them. */
 
-#define SNAPSHOT_CHUNK_MAX         (256u * 1024)
-#define SNAPSHOT_CONFIGURATION_MAX (64u * 1024)
+constexpr unsigned SNAPSHOT_CHUNK_MAX = 256 * 1024;
+constexpr unsigned SNAPSHOT_CONFIGURATION_MAX = 64 * 1024;
 
 /* The coverage and the sizes of a snapshot. */
 struct snapshot_about {
@@ -31,7 +31,7 @@ void snapshot_about_release(struct snapshot_about *about);
 
 /* --- tokens: libraft carries them as the snapshot's data -------------------------------------- */
 
-#define SNAPSHOT_TOKEN_SIZE 24
+constexpr int SNAPSHOT_TOKEN_SIZE = 24;
 
 /* Fill buf with a raft_malloc'd token for (index, term). */
 void snapshot_token_make(uint64_t index, uint64_t term, struct raft_buffer *buf);

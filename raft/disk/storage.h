@@ -54,7 +54,7 @@ struct storage_options {
     void *data;
 };
 
-#define STORAGE_ENTRY_MAX (2u * 1024 * 1024)
+constexpr unsigned STORAGE_ENTRY_MAX = 2 * 1024 * 1024;
 
 /* --- life ------------------------------------------------------------------------------------ */
 

@@ -34,7 +34,7 @@
  * log restart after it. A crash between the two leaves a log that ends before the snapshot or
  * contradicts it, and storage_reconcile() restarts it then. */
 
-#define SNAPSHOTS_KEPT 2
+constexpr int SNAPSHOTS_KEPT = 2;
 
 /* --- at open --------------------------------------------------------------------------------- */
 

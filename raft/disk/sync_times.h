@@ -7,7 +7,7 @@
 
 /* Durations of the last syncs. */
 
-#define SYNC_TIMES_MAX 1024
+constexpr int SYNC_TIMES_MAX = 1024;
 
 struct sync_times {
     uint64_t count; /* Ever. */

@@ -34,11 +34,11 @@
  * With alternating slots that are written once each, a damaged newest slot would look like a torn
  * one, and the node would vote twice in a term. The second sync prevents that. */
 
-#define VOTE_MAGIC   0x45544f56u /* "VOTE" */
-#define VOTE_VERSION 1u
-#define SLOT_SIZE    80
-#define SLOT_B       4096
-#define FILE_SIZE    8192
+constexpr unsigned VOTE_MAGIC = 0x45544f56; /* "VOTE" */
+constexpr unsigned VOTE_VERSION = 1;
+constexpr int SLOT_SIZE = 80;
+constexpr int SLOT_B = 4096;
+constexpr int FILE_SIZE = 8192;
 
 struct slot {
     bool is_good;

@@ -7,7 +7,7 @@
 
 /* Term and vote on disk, and the member that they belong to. */
 
-#define CLUSTER_ID_SIZE 32
+constexpr int CLUSTER_ID_SIZE = 32;
 
 struct vote_file {
     uint64_t term;

@@ -24,10 +24,10 @@
 #include "raft/links/transport_state.h"
 
 /* A restart causes fewer refusals in this time. */
-#define REFUSALS_N  4u
-#define REFUSALS_MS 10000u
+constexpr unsigned REFUSALS_N = 4;
+constexpr unsigned REFUSALS_MS = 10000;
 /* A refused process tries again each second. A longer pause ends a series of refusals. */
-#define SERIES_GAP_MS 3000u
+constexpr unsigned SERIES_GAP_MS = 3000;
 
 /* True if other is an open, recently heard link of another process of the same member. */
 static bool is_live_twin(const struct transport *transport, const struct link *link,

@@ -15,14 +15,14 @@
  * memory is allocated (libraft's own decoder trusts them), and a malformed frame ends the link.
  * Apart from allocating memory, all functions here are pure. */
 
-#define FRAME_VERSION     1
-#define FRAME_HEADER_SIZE 6
-#define FRAME_SIZE_MAX    (16u * 1024 * 1024) /* Header included. */
-#define FRAME_HELLO_MAX   512u                /* Before the hello nothing longer is accepted. */
+constexpr int FRAME_VERSION = 1;
+constexpr int FRAME_HEADER_SIZE = 6;
+constexpr unsigned FRAME_SIZE_MAX = 16 * 1024 * 1024; /* Header included. */
+constexpr unsigned FRAME_HELLO_MAX = 512; /* Before the hello nothing longer is accepted. */
 /* An AppendEntries is split into parts with about this many bytes of entries. */
-#define FRAME_PART_SIZE (1024u * 1024)
+constexpr unsigned FRAME_PART_SIZE = 1024 * 1024;
 /* One entry. At most STORAGE_ENTRY_MAX: a longer one would stop the process. */
-#define FRAME_ENTRY_MAX (2u * 1024 * 1024)
+constexpr unsigned FRAME_ENTRY_MAX = 2 * 1024 * 1024;
 
 enum frame_kind : uint8_t {
     /* The link's own. */
@@ -78,8 +78,8 @@ enum error frame_append(struct buffer *out, unsigned kind, struct bytes body);
 
 /* --- the link's own frames ------------------------------------------------------------------- */
 
-#define HELLO_CLUSTER_MAX 32
-#define HELLO_ADDRESS_MAX 79
+constexpr int HELLO_CLUSTER_MAX = 32;
+constexpr int HELLO_ADDRESS_MAX = 79;
 
 /* The first frame in both directions. */
 struct hello {
@@ -95,7 +95,7 @@ enum error frame_decode_hello(struct bytes body, struct hello *out, struct reaso
 enum error frame_encode_number(struct buffer *out, unsigned kind, uint64_t number);
 enum error frame_decode_number(struct bytes body, uint64_t *number, struct reason *why);
 
-#define SNAPSHOT_PIECE_MAX (256u * 1024)
+constexpr unsigned SNAPSHOT_PIECE_MAX = 256 * 1024;
 
 /* A piece of the snapshot file that an install snapshot frame announced; an ack confirms
  * everything before offset (last: the snapshot was delivered). The first byte of an ack's data is

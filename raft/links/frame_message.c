@@ -9,9 +9,9 @@
 #include "base/pack.h"
 #include "raft/links/frame.h"
 
-#define ENTRY_OVERHEAD 32u /* The most for one entry in the frame. */
-#define ENTRY_SIZE_MIN 13u /* Four heads, a term, and data of 8 bytes. */
-#define ALIGNMENT      8u
+constexpr unsigned ENTRY_OVERHEAD = 32; /* The most for one entry in the frame. */
+constexpr unsigned ENTRY_SIZE_MIN = 13; /* Four heads, a term, and data of 8 bytes. */
+constexpr unsigned ALIGNMENT = 8;
 
 static void *batch_alloc(size_t size)
 {

@@ -22,9 +22,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define HANDSHAKE_MS 2000
-#define IN_SIZE_MAX  (FRAME_SIZE_MAX + (1u << 20))
-#define GATHERED_MAX (16u * 1024) /* One TLS record. */
+constexpr int HANDSHAKE_MS = 2000;
+constexpr unsigned IN_SIZE_MAX = FRAME_SIZE_MAX + (1u << 20);
+constexpr unsigned GATHERED_MAX = 16 * 1024; /* One TLS record. */
 
 static struct link *link_of(struct stream *stream)
 {

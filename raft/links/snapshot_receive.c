@@ -24,7 +24,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#define TOKEN_MAX 4096
+constexpr int TOKEN_MAX = 4096;
 
 struct waiting_piece {
     struct list item;

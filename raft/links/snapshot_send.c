@@ -24,10 +24,10 @@
 
 #include <stdlib.h>
 
-#define WINDOW_MS 400u
-#define STALL_MS  120000u
+constexpr unsigned WINDOW_MS = 400;
+constexpr unsigned STALL_MS = 120000;
 /* After the last piece the peer syncs and checks the whole file, at least this fast. */
-#define CHECKED_BYTES_PER_MS (8u * 1024)
+constexpr unsigned CHECKED_BYTES_PER_MS = 8 * 1024;
 
 static void read_next(struct snapshot_send *send);
 

@@ -34,13 +34,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define TICK_MS            50
-#define PING_MS_DEFAULT    500
-#define SILENCE_MS_DEFAULT 3000
-#define OPENING_MS         3000 /* Limit for connecting and TLS, and some margin. */
-#define LISTEN_BACKLOG     128
-#define BACKLOG_SIZE       (64u * 1024)
-#define OUT_SIZE_KEPT      (4u * 1024 * 1024)
+constexpr int TICK_MS = 50;
+constexpr int PING_MS_DEFAULT = 500;
+constexpr int SILENCE_MS_DEFAULT = 3000;
+constexpr int OPENING_MS = 3000; /* Limit for connecting and TLS, and some margin. */
+constexpr int LISTEN_BACKLOG = 128;
+constexpr unsigned BACKLOG_SIZE = 64 * 1024;
+constexpr unsigned OUT_SIZE_KEPT = 4 * 1024 * 1024;
 
 /* --- links ----------------------------------------------------------------------------------- */
 

@@ -9,28 +9,28 @@
 
 /* Shared by the files of the transport in raft/links/, and by a test. */
 
-#define TRANSPORT_PEERS_MAX      32
-#define TRANSPORT_PENDING_MAX    64 /* Incoming links before their hello. */
-#define TRANSPORT_FORGOTTEN_MAX  64
-#define TRANSPORT_BACKOFF_MS_MIN 50
-#define TRANSPORT_BACKOFF_MS_MAX 1000
+constexpr int TRANSPORT_PEERS_MAX = 32;
+constexpr int TRANSPORT_PENDING_MAX = 64; /* Incoming links before their hello. */
+constexpr int TRANSPORT_FORGOTTEN_MAX = 64;
+constexpr int TRANSPORT_BACKOFF_MS_MIN = 50;
+constexpr int TRANSPORT_BACKOFF_MS_MAX = 1000;
 /* A message is dropped if more bytes than this wait on its link. Entries and application frames
  * have the lower limit, to leave room for votes, heartbeats and results. */
-#define TRANSPORT_BULK_MAX  (8u * 1024 * 1024)
-#define TRANSPORT_SMALL_MAX (12u * 1024 * 1024)
+constexpr unsigned TRANSPORT_BULK_MAX = 8 * 1024 * 1024;
+constexpr unsigned TRANSPORT_SMALL_MAX = 12 * 1024 * 1024;
 /* The bytes of a snapshot that may be sent and not yet written. Every version accepts the first
  * window. A receiver names a larger one in its acks; ours leaves room for other frames on the link.
  */
-#define SNAPSHOT_WINDOW_MIN (4u * SNAPSHOT_PIECE_MAX)
-#define SNAPSHOT_WINDOW_MAX (24u * SNAPSHOT_PIECE_MAX)
+constexpr unsigned SNAPSHOT_WINDOW_MIN = 4u * SNAPSHOT_PIECE_MAX;
+constexpr unsigned SNAPSHOT_WINDOW_MAX = 24u * SNAPSHOT_PIECE_MAX;
 /* The number in a pong that answers no ping, but says that bytes are arriving. Earlier versions
  * take it as a sign of life, too. */
-#define PONG_PROGRESS UINT64_MAX
+constexpr uint64_t PONG_PROGRESS = UINT64_MAX;
 /* A pong with this bit comes from a busy leader, and the other bits are its term. No ping has such
  * a time, so earlier versions take it only as a sign that the link works. */
-#define PONG_BUSY_LEADER (UINT64_C(1) << 63)
+constexpr uint64_t PONG_BUSY_LEADER = UINT64_C(1) << 63;
 /* The offset of an ack that refuses the snapshot. */
-#define SNAPSHOT_REFUSED UINT64_MAX
+constexpr uint64_t SNAPSHOT_REFUSED = UINT64_MAX;
 
 /* The address of a peer's link, or the one being tried. */
 enum peer_place {

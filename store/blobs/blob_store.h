@@ -53,10 +53,10 @@ struct blob_finding {
     bool is_missing;
 };
 
-#define BLOB_FINDINGS_MAX 64
+constexpr int BLOB_FINDINGS_MAX = 64;
 
 /* The number of directories that blob_shard_visit() can visit. Each call visits one. */
-#define BLOB_SHARDS 512u
+constexpr unsigned BLOB_SHARDS = 512;
 typedef void (*blob_visit)(void *data, const struct digest *digest);
 
 /* May a quarantined copy be removed? See blob_store_forget_quarantined(). */

@@ -15,7 +15,7 @@
 
 struct digest;
 
-#define CHUNK_SIZE (1024u * 1024)
+constexpr unsigned CHUNK_SIZE = 1024 * 1024;
 
 struct chunk_sums {
     /* Private. */

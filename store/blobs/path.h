@@ -9,7 +9,7 @@
 
 struct blob_store;
 
-#define BLOB_PATH_MAX (3 + DIGEST_HEX_MAX) /* "ab/<hex>". */
+constexpr int BLOB_PATH_MAX = 3 + DIGEST_HEX_MAX; /* "ab/<hex>". */
 
 int blob_directory(const struct blob_store *store, const struct digest *digest);
 void blob_path(const struct digest *digest, char path[BLOB_PATH_MAX]);

@@ -19,7 +19,7 @@ struct small_blob {
 };
 
 /* From this many blobs on, two syncs of the whole file system cost less than two for each. */
-#define BLOBS_SYNCED_AT_ONCE 16u
+constexpr unsigned BLOBS_SYNCED_AT_ONCE = 16;
 
 /* blob_save() for each. A blob that cannot get its name does not stop the others. Returns the first
  * error. */

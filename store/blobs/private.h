@@ -10,9 +10,9 @@
 
 /* The inside of a blob store, for the files of store/blobs/ only. */
 
-#define STAGING_NAME_MAX 33 /* 32 hex digits. */
-#define BLOB_MODE        0600
-#define MARK_SLOTS       4096u
+constexpr int STAGING_NAME_MAX = 33; /* 32 hex digits. */
+constexpr int BLOB_MODE = 0600;
+constexpr unsigned MARK_SLOTS = 4096;
 
 /* See store/blobs/marks.c. */
 struct mark_slot {
@@ -43,6 +43,6 @@ struct blob_store {
     } transit;
 };
 
-#define BLOB_SUMS_PATH_MAX (BLOB_PATH_MAX + 5) /* "ab/<hex>.sums". */
+constexpr int BLOB_SUMS_PATH_MAX = BLOB_PATH_MAX + 5; /* "ab/<hex>.sums". */
 
 #endif

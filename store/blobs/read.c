@@ -25,7 +25,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define READ_PIECE (256u * 1024)
+constexpr unsigned READ_PIECE = 256 * 1024;
 
 /* A file that cannot be opened blocks the name for a good copy, so it counts as damaged, unless the
  * process lacks memory or descriptors. */

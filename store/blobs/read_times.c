@@ -7,7 +7,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-#define READ_TIME_STEP_MS (UINT64_C(3600) * 1000)
+constexpr uint64_t READ_TIME_STEP_MS = 3600 * 1000;
 
 static uint64_t read_ms_of(const struct stat *info)
 {

@@ -27,9 +27,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define SCAN_PIECE  (256u * 1024)
-#define SCAN_ALIGN  4096u
-#define CHECK_PIECE (128u * 1024)
+constexpr unsigned SCAN_PIECE = 256 * 1024;
+constexpr unsigned SCAN_ALIGN = 4096;
+constexpr unsigned CHECK_PIECE = 128 * 1024;
 
 /* --- whole blobs ----------------------------------------------------------------------------- */
 

@@ -22,7 +22,7 @@ enum error staging_sweep(int directory, const char *text, bool (*goes)(const cha
 
 /* Have the disk write these bytes now, while the processor hashes them: the sync has less left to
  * do. Below STAGING_EARLY bytes it is not worth a call. */
-#define STAGING_EARLY (256u * 1024)
+constexpr unsigned STAGING_EARLY = 256 * 1024;
 void staging_write_behind(int fd, uint64_t offset, uint64_t size);
 /* Sync and close: after OK the bytes are on the disk. The descriptor is closed either way, so that
  * a failed sync is never retried. */

@@ -5,7 +5,8 @@
 #include "store/blobs/private.h"
 
 #define BORROWED(mark) ((mark) / 4)
-#define REMOVAL_MS 1000u /* A file is removed in the pool, so its space returns a moment later. */
+constexpr unsigned REMOVAL_MS =
+    1000; /* A file is removed in the pool, so its space returns a moment later. */
 
 uint64_t transit_borrowed(struct blob_store *store)
 {

@@ -40,10 +40,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define WRITE_BEHIND (1024u * 1024) /* Bytes that the disk is given at a time. */
+constexpr unsigned WRITE_BEHIND = 1024 * 1024; /* Bytes that the disk is given at a time. */
 /* A client would wait too long while a larger file is read again. */
-#define REREAD_MAX        ((uint64_t)16 * 1024 * 1024)
-#define CHECKS_PER_APPEND 4u /* Chunks; see check_returned(). */
+constexpr uint64_t REREAD_MAX = 16 * 1024 * 1024;
+constexpr unsigned CHECKS_PER_APPEND = 4; /* Chunks; see check_returned(). */
 
 enum upload_operation { UPLOAD_APPEND, UPLOAD_REWIND, UPLOAD_COMMIT, UPLOAD_DISCARD };
 

@@ -45,7 +45,7 @@ uint64_t upload_size(const struct upload *upload);
 
 /* For uploads that continue after a restart of the node (store/blobs/left.h). These calls block. */
 
-#define UPLOAD_LEFT_MAX 38 /* "left-", 32 hex digits and the NUL. */
+constexpr int UPLOAD_LEFT_MAX = 38; /* "left-", 32 hex digits and the NUL. */
 
 /* Append bytes, as upload_append() does. */
 enum error upload_append_now(struct upload *upload, struct bytes bytes, struct reason *why);

@@ -12,7 +12,7 @@
 #include <pthread.h>
 #include <stdlib.h>
 
-#define DIGEST_HEAD 33u /* Algorithm and 32 bytes: enough to tell digests apart. */
+constexpr unsigned DIGEST_HEAD = 33; /* Algorithm and 32 bytes: enough to tell digests apart. */
 
 /* No secret is needed, because a collision only costs an extra lookup. */
 uint64_t change_key(struct bytes key)

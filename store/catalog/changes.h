@@ -15,7 +15,7 @@
 
 struct catalog;
 
-#define CHANGE_NAME_MAX 63u
+constexpr unsigned CHANGE_NAME_MAX = 63;
 
 struct change {
     enum table table;
@@ -63,7 +63,7 @@ void catalog_unlisten(struct catalog *catalog, struct change_listener *listener)
 
 /* --- private to store/ ------------------------------------------------------------------------ */
 
-#define CHANGES_KEPT 8192u /* A power of two. */
+constexpr unsigned CHANGES_KEPT = 8192; /* A power of two. */
 
 struct changes {
     /* Changes of the entry that is being applied; the control thread only. */

@@ -10,7 +10,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#define ARRAY_START 0x90 /* First byte of a short msgpack array, plus the number of its values. */
+constexpr int ARRAY_START =
+    0x90; /* First byte of a short msgpack array, plus the number of its values. */
 
 enum error outcome_fail(struct outcome *outcome, enum error error, const char *format, ...)
 {

@@ -25,11 +25,11 @@
 struct catalog_txn;
 struct unpacker;
 
-#define COMMAND_VERSION      2
-#define COMMAND_FIELDS       6 /* Without the address. */
-#define COMMAND_ID_SIZE      16
-#define COMMAND_ID_TIME_SIZE 6
-#define ACTOR_MAX            128
+constexpr int COMMAND_VERSION = 2;
+constexpr int COMMAND_FIELDS = 6; /* Without the address. */
+constexpr int COMMAND_ID_SIZE = 16;
+constexpr int COMMAND_ID_TIME_SIZE = 6;
+constexpr int ACTOR_MAX = 128;
 
 /* These numbers are stored in the log, so never change or reuse one. Numbers below 99 belong to
  * store/ and in part to promotion/, 99 belongs to tests/next, and numbers from 100 on belong to

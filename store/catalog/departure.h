@@ -14,7 +14,7 @@
 struct catalog_txn;
 struct command_id;
 
-#define DEPARTURE_MS (3600ull * 1000)
+constexpr uint64_t DEPARTURE_MS = 3600 * 1000;
 
 /* Its id; 0: there is none. The member may have left since. */
 uint64_t catalog_departing(struct catalog_txn *txn);

@@ -18,9 +18,9 @@ enum history_part { HISTORY_AUDIT, HISTORY_TAGS, HISTORY_PROMOTIONS, HISTORY_PAR
 extern const char *const history_part_names[HISTORY_PARTS + 1];
 
 /* Nothing lowers the minimum, so that no administrator can erase what they have just done. */
-#define HISTORY_LIFETIME_MIN_MS (30ull * 24 * 3600 * 1000)
-#define HISTORY_LIFETIME_MAX_MS (36500ull * 24 * 3600 * 1000)
-#define HISTORY_UNCHANGED       UINT64_MAX /* In a change: this part keeps its time. */
+constexpr uint64_t HISTORY_LIFETIME_MIN_MS = 30ull * 24 * 3600 * 1000;
+constexpr uint64_t HISTORY_LIFETIME_MAX_MS = 36500ull * 24 * 3600 * 1000;
+constexpr uint64_t HISTORY_UNCHANGED = UINT64_MAX; /* In a change: this part keeps its time. */
 
 struct history_lifetimes {
     uint64_t ms[HISTORY_PARTS]; /* 0: for ever. */

@@ -16,7 +16,7 @@ struct table_key key_of_name_digest(struct bytes name, const struct digest *dige
 void key_last_digest(struct bytes key, size_t prefix_size, struct digest *out);
 /* The number at offset in the key, as table_key_add_uint() put it there. */
 uint64_t key_number(struct bytes key, size_t offset);
-#define KEY_NUMBER_SIZE 8u /* Its bytes. */
+constexpr unsigned KEY_NUMBER_SIZE = 8; /* Its bytes. */
 
 /* Decode the first part of *key, and drop it with its separator. The name must not be the last
  * part. */

@@ -17,19 +17,19 @@
 struct catalog;
 struct catalog_txn;
 
-#define LEVEL_FIRST 1u
+constexpr unsigned LEVEL_FIRST = 1;
 /* From this level on, apply judges some commands of the first release differently: a manifest that
  * an index names cannot be deleted, a repository ends with its last manifest, times in pipelines
  * may have an offset, and the '_' in a tag is the '+' of its version. There are also released
  * programs of level 2 (EVIDENCE_ALIASES_LEVEL). */
-#define LEVEL_3 3u
+constexpr unsigned LEVEL_3 = 3;
 /* From this level on, people, groups and jobs may come from identity providers
  * (store/catalog/access/external_identities.h), a report of a removed account no longer passes a
  * gate, the audit trail shows leases that users end, and there is an index of persons' accounts. */
-#define LEVEL_4 4u
+constexpr unsigned LEVEL_4 = 4;
 /* From this level on, remotes cache the images of other registries
  * (store/catalog/remotes/remotes.h), and the catalog has the last pull of each image. */
-#define LEVEL_5 5u
+constexpr unsigned LEVEL_5 = 5;
 /* From this level on:
  * - the CA between members can be replaced (store/catalog/access/authorities.h);
  * - the certificate for clients comes from the log (store/catalog/access/acme.h);
@@ -44,22 +44,22 @@ struct catalog_txn;
  *   images can be restored;
  * - repositories can be read-only (store/catalog/content/read_only.h), and settings change
  *   together (store/catalog/config/bundle.h). */
-#define LEVEL_6 6u
+constexpr unsigned LEVEL_6 = 6;
 /* The next three levels each change many rules of apply. Search for a constant to find them.
  * From this level on, apply keeps the rules that hold between features. */
-#define LEVEL_7 7u
+constexpr unsigned LEVEL_7 = 7;
 /* From this level on, apply refuses what it cannot check completely, such as an index that is
  * nested too deeply. */
-#define LEVEL_8 8u
+constexpr unsigned LEVEL_8 = 8;
 /* The level of version 0.9. */
-#define LEVEL_9 9u
+constexpr unsigned LEVEL_9 = 9;
 /* The level of version 0.10. */
-#define LEVEL_10 10u
+constexpr unsigned LEVEL_10 = 10;
 /* The level of version 0.11. */
-#define LEVEL_11       11u
-#define LEVEL_MAX      1000000u
-#define VERSION_MAX    63
-#define LEVEL_TEXT_MAX 160
+constexpr unsigned LEVEL_11 = 11;
+constexpr unsigned LEVEL_MAX = 1000000;
+constexpr int VERSION_MAX = 63;
+constexpr int LEVEL_TEXT_MAX = 160;
 
 /* NULL: this program does not know the kind. */
 const struct command_row *catalog_command_row(const struct catalog *catalog,

@@ -11,9 +11,9 @@
 #include "store/catalog/undo.h"
 
 /* Making an index takes about as long as this many walks over the whole table. */
-#define WALKS_FOR_INDEX 4u
+constexpr unsigned WALKS_FOR_INDEX = 4;
 /* Looking up one row takes about as long as this many steps of a cursor. */
-#define STEPS_FOR_LOOKUP 4u
+constexpr unsigned STEPS_FOR_LOOKUP = 4;
 
 struct bytes repository_glob_prefix(struct bytes glob)
 {

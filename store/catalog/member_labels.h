@@ -10,10 +10,10 @@
 
 struct unpacker;
 
-#define ZONE_NAME_MAX     63 /* As for the value of a label in Kubernetes. */
-#define SITE_NAME_MAX     ZONE_NAME_MAX
-#define SITE_DEFAULT      "main"
-#define MEMBER_WEIGHT_MAX 100u
+constexpr int ZONE_NAME_MAX = 63; /* As for the value of a label in Kubernetes. */
+constexpr int SITE_NAME_MAX = ZONE_NAME_MAX;
+#define SITE_DEFAULT "main"
+constexpr unsigned MEMBER_WEIGHT_MAX = 100;
 
 struct member_labels {
     struct bytes zone; /* Borrowed. If it is empty, the member is a zone of its own. */

@@ -10,9 +10,9 @@
 
 #include <stdlib.h>
 
-#define PEM_MAX         (16u * 1024)
-#define MEMBER_NAME_MAX 63
-#define ADDRESS_MAX     79
+constexpr unsigned PEM_MAX = 16 * 1024;
+constexpr int MEMBER_NAME_MAX = 63;
+constexpr int ADDRESS_MAX = 79;
 
 /* --- records --------------------------------------------------------------------------------- */
 

@@ -24,8 +24,8 @@ struct member_record {
     struct member_labels labels; /* Commands carry a struct label_change instead. */
 };
 
-#define MEMBERS_MAX       16
-#define CLUSTER_ID_DIGITS 32
+constexpr int MEMBERS_MAX = 16;
+constexpr int CLUSTER_ID_DIGITS = 32;
 
 struct cluster_record {
     struct bytes id; /* Hex digits. */

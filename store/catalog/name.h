@@ -7,9 +7,9 @@
 
 /* The grammar of repository names and tags, and globs of repository names. */
 
-#define NAME_MAX_SIZE 200 /* Repository names; clients cap host/name at 255. */
+constexpr int NAME_MAX_SIZE = 200; /* Repository names; clients cap host/name at 255. */
 
-#define TAG_MAX_SIZE 128
+constexpr int TAG_MAX_SIZE = 128;
 
 /* Does the name match the glob? '*' matches within one path component, '**' across them, any other
  * character itself. */

@@ -7,9 +7,9 @@
 
 #include <stdlib.h>
 
-#define TRIGRAM_SIZE 3u
-#define BUCKET_BITS  16u
-#define BUCKETS_N    (1u << BUCKET_BITS)
+constexpr unsigned TRIGRAM_SIZE = 3;
+constexpr unsigned BUCKET_BITS = 16;
+constexpr unsigned BUCKETS_N = 1u << BUCKET_BITS;
 
 struct name_index {
     struct buffer names; /* Each with a NUL after it. */

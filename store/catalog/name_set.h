@@ -4,7 +4,7 @@
 #include "base/bytes.h"
 #include "store/catalog/table.h"
 
-#define NAMES_NEAR 16
+constexpr int NAMES_NEAR = 16;
 
 /* A list of distinct names in the order they were added. Borrowed from the catalog. */
 struct names {

@@ -24,8 +24,8 @@ enum origin_part {
     ORIGIN_PARTS
 };
 
-#define ORIGIN_TEXT_MAX 511u
-#define ORIGIN_SIZE_MAX (1u + ORIGIN_PARTS * (3u + ORIGIN_TEXT_MAX))
+constexpr unsigned ORIGIN_TEXT_MAX = 511;
+constexpr unsigned ORIGIN_SIZE_MAX = 1u + ORIGIN_PARTS * (3u + ORIGIN_TEXT_MAX);
 
 /* "issuer", "rule", "person", ..; ends with NULL. */
 extern const char *const origin_part_names[ORIGIN_PARTS + 1];

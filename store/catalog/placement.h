@@ -27,8 +27,8 @@
 struct catalog_txn;
 struct digest;
 
-#define PLACEMENT_SLOTS 4096u
-#define COPIES_MAX      9u
+constexpr unsigned PLACEMENT_SLOTS = 4096;
+constexpr unsigned COPIES_MAX = 9;
 
 /* The members of one site at one moment. */
 struct placement {
@@ -49,7 +49,7 @@ struct placement {
 };
 
 /* With so many zones, one can be lost and a push still finds two. */
-#define ZONES_FOR_PROMISE 3u
+constexpr unsigned ZONES_FOR_PROMISE = 3;
 
 /* The slot of new content: from its upload, or from its digest if that is already known. */
 unsigned placement_slot(struct bytes upload);

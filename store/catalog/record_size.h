@@ -8,7 +8,7 @@ struct outcome;
 
 /* The largest value of a record, in bytes. With its key it fits into 4 MiB, which is the largest
  * frame of a snapshot that version 0.8 writes or reads. */
-#define RECORD_SIZE_MAX (4u * 1024 * 1024 - 1024)
+constexpr unsigned RECORD_SIZE_MAX = 4 * 1024 * 1024 - 1024;
 
 /* Call it at the end of a command, while its undo records are open. Fails the outcome with
  * ERROR_TOO_LARGE if the command leaves a record above the limit. A record that was stored before

@@ -20,7 +20,7 @@ struct command_id;
 struct member_labels;
 struct outcome;
 
-#define SITE_STALE_FOR_MAX_MS ((uint64_t)30 * 24 * 3600 * 1000)
+constexpr uint64_t SITE_STALE_FOR_MAX_MS = (uint64_t)30 * 24 * 3600 * 1000;
 
 struct site_record {
     struct bytes name;

@@ -12,12 +12,12 @@
  * Unknown tables and versions are refused, because this program would lose their data. The hash
  * must cover the whole values of a new table, or older programs take it for damage. */
 
-#define SNAPSHOT_FORMAT    1
-#define SNAPSHOT_MAGIC     "caisson-catalog"
-#define SNAPSHOT_SIZE_SIZE 4u /* Bytes of the size before each frame. */
+constexpr int SNAPSHOT_FORMAT = 1;
+#define SNAPSHOT_MAGIC "caisson-catalog"
+constexpr unsigned SNAPSHOT_SIZE_SIZE = 4; /* Bytes of the size before each frame. */
 /* Only a record from before the limit of store/catalog/record_size.h needs more than 4 MiB. Version
  * 0.8 can neither write nor read such a frame. */
-#define SNAPSHOT_FRAME_MAX (1024u * 1024 * 1024)
+constexpr unsigned SNAPSHOT_FRAME_MAX = 1024 * 1024 * 1024;
 
 enum frame_kind : uint8_t { FRAME_HEAD, FRAME_TABLE, FRAME_RECORD, FRAME_END };
 

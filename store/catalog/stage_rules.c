@@ -11,7 +11,7 @@
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
-#define POSITION_SIZE 9u /* At the end of a key: a NUL and the number. */
+constexpr unsigned POSITION_SIZE = 9; /* At the end of a key: a NUL and the number. */
 /* In TABLE_META: no name of a promotion-only stage is anybody else's. */
 #define APART_KEY BYTES_LITERAL("stages-apart")
 

@@ -15,15 +15,15 @@
 
 #include <string.h>
 
-#define CLOCK_KEY       BYTES_LITERAL("clock")
-#define CORRECTIONS_MAX 32u
-#define JUMPS_MAX       8u
-#define DAY_MS          (24ll * 3600 * 1000)
+#define CLOCK_KEY BYTES_LITERAL("clock")
+constexpr unsigned CORRECTIONS_MAX = 32;
+constexpr unsigned JUMPS_MAX = 8;
+constexpr int64_t DAY_MS = 24 * 3600 * 1000;
 /* Stamps may be this far ahead without a correction, because leaders' clocks differ a little, and
  * because a busy cluster uses more than one stamp in a millisecond. */
-#define TOLERANCE_MS (60ll * 1000)
+constexpr int64_t TOLERANCE_MS = 60 * 1000;
 /* Clocks that return within this time from the past are taken to have been wrong. */
-#define MISTAKE_MS (7 * DAY_MS)
+constexpr int64_t MISTAKE_MS = 7 * DAY_MS;
 
 struct correction {
     int64_t after_ms; /* It applies to the times after this one. */

@@ -16,7 +16,7 @@
 #include <lmdb.h>
 
 /* So many operations on records usually take less than a millisecond. */
-#define PROGRESS_OPERATIONS 256u
+constexpr unsigned PROGRESS_OPERATIONS = 256;
 
 static const char *const names[TABLE_N] = {
 #define X(id, name) name,

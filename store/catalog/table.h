@@ -149,7 +149,7 @@ enum table {
 
 const char *table_name(enum table table);
 
-#define TABLE_KEY_MAX 500 /* In bytes. The limit of LMDB is 511. */
+constexpr int TABLE_KEY_MAX = 500; /* In bytes. The limit of LMDB is 511. */
 
 /* A transaction is a frozen view for readers, and a set of changes for apply. The caller keeps
  * it on the stack. */

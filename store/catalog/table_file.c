@@ -26,13 +26,13 @@
  * snapshot can begin on one thread and be written on another. No MDB_WRITEMAP: with it a full disk
  * is a SIGBUS in the middle of a command instead of an error at the commit, and a stray pointer
  * could write into the file; it would save only one copy of the changed pages. */
-#define TABLE_FILE_FLAGS (MDB_NOSUBDIR | MDB_NOSYNC | MDB_NOMETASYNC | MDB_NOTLS)
+constexpr unsigned TABLE_FILE_FLAGS = MDB_NOSUBDIR | MDB_NOSYNC | MDB_NOMETASYNC | MDB_NOTLS;
 /* Address space; the file grows as it is filled. While a snapshot is restored there are two of
  * these, which fit into the address space of a small arm64 machine (512 GiB). */
-#define TABLE_FILE_SIZE    ((size_t)128 << 30)
-#define TABLE_FILE_READERS 1024
-#define TABLE_FILE_MODE    0600
-#define SUM_PIECE          ((size_t)1 << 20)
+constexpr size_t TABLE_FILE_SIZE = (size_t)128 << 30;
+constexpr int TABLE_FILE_READERS = 1024;
+constexpr int TABLE_FILE_MODE = 0600;
+constexpr size_t SUM_PIECE = 1 << 20;
 
 static enum error error_from_mdb(int code)
 {

@@ -11,7 +11,7 @@
  * time. Restoring a snapshot fills a new one beside it and then swaps them, so that readers see the
  * old state until the new one is complete and checked. Private to store/. */
 
-#define TABLE_FILE_IDLE 16
+constexpr int TABLE_FILE_IDLE = 16;
 
 struct stage_rule_index;
 

@@ -5,7 +5,7 @@
 #include "base/error.h"
 #include "store/catalog/table.h"
 
-#define UNDO_KEPT_MAX ((size_t)1 << 20) /* Memory above this is freed after a command. */
+constexpr size_t UNDO_KEPT_MAX = 1 << 20; /* Memory above this is freed after a command. */
 
 struct undo_mark {
     enum table table;

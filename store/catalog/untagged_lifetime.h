@@ -7,12 +7,12 @@
 /* The untagged lifetime: how long a repository keeps manifests without a tag, for ever or for a
  * time. promotion/retention/deletion.h decides whether such a manifest is deleted. */
 
-#define LIFETIME_MIN_MS 1000u
-#define LIFETIME_MAX_MS (3650ull * 24 * 3600 * 1000)
+constexpr unsigned LIFETIME_MIN_MS = 1000;
+constexpr uint64_t LIFETIME_MAX_MS = 3650ull * 24 * 3600 * 1000;
 
 /* --- leases ----------------------------------------------------------------------------------- */
 
-#define LEASE_HOLDER_MAX 160
+constexpr int LEASE_HOLDER_MAX = 160;
 /* Prefix of the holders of open promotions: such a lease ends with its promotion, and does not
  * prevent a deletion. */
 #define LEASE_PROMOTION "promotion/"
@@ -29,6 +29,6 @@ struct lease {
 
 /* Manifests in one manifest.expire, at most. */
 
-#define EXPIRE_MAX 256u
+constexpr unsigned EXPIRE_MAX = 256;
 
 #endif

@@ -30,11 +30,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define CONNECTIONS_MAX 4096
-#define HEAD_MAX        16384
-#define REQUEST_MAX     (8u * 1024 * 1024)
-#define SAMPLES_MAX     4000000
-#define BODY_MARK       "00000000000000000000"
+constexpr int CONNECTIONS_MAX = 4096;
+constexpr int HEAD_MAX = 16384;
+constexpr unsigned REQUEST_MAX = 8 * 1024 * 1024;
+constexpr int SAMPLES_MAX = 4000000;
+#define BODY_MARK "00000000000000000000"
 
 struct load;
 

@@ -21,8 +21,8 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#define AT_ONCE_MAX 64
-#define HEAD_MAX    4096
+constexpr int AT_ONCE_MAX = 64;
+constexpr int HEAD_MAX = 4096;
 
 struct pull {
     const char *path;

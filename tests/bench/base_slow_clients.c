@@ -24,9 +24,9 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#define TICK_MS     10
-#define TICKS       100 /* One second: each client's turn comes once. */
-#define CLIENTS_MAX 50000
+constexpr int TICK_MS = 10;
+constexpr int TICKS = 100; /* One second: each client's turn comes once. */
+constexpr int CLIENTS_MAX = 50000;
 
 enum manner { SLOW_HEADER, SLOW_BODY, NO_READER, N_MANNERS };
 

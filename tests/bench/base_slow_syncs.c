@@ -24,8 +24,8 @@
 #include <time.h>
 #include <unistd.h>
 
-#define WAITING_MAX 4096 /* Further syncs wait in the kernel. */
-#define SECOND_NS   1000000000
+constexpr int WAITING_MAX = 4096; /* Further syncs wait in the kernel. */
+constexpr int SECOND_NS = 1000000000;
 
 [[noreturn]] static void give_up(const char *what)
 {

@@ -21,8 +21,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define COMMAND_MAX 4096u
-#define UNDER_WAY   256u
+constexpr unsigned COMMAND_MAX = 4096;
+constexpr unsigned UNDER_WAY = 256;
 
 struct append {
     struct raft_io_append request; /* First: what the callback is given. */

@@ -15,7 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define TURN_NS 200000000ull
+constexpr uint64_t TURN_NS = 200000000;
 
 static struct bytes read_file(const char *path, char *text, size_t size)
 {

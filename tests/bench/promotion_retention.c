@@ -29,10 +29,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define REPOSITORY  BYTES_LITERAL("dev/web")
-#define TAGS        1000u /* The number of tags on one manifest. */
-#define NEWEST      5u
-#define COMMAND_MAX (512u * 1024)
+#define REPOSITORY BYTES_LITERAL("dev/web")
+constexpr unsigned TAGS = 1000; /* The number of tags on one manifest. */
+constexpr unsigned NEWEST = 5;
+constexpr unsigned COMMAND_MAX = 512 * 1024;
 
 struct load {
     struct catalog *catalog;

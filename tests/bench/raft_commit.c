@@ -16,9 +16,9 @@
 #include <inttypes.h>
 #include <signal.h>
 
-#define COMMAND_SIZE    300
-#define OUTSTANDING_MAX 256
-#define SAMPLES_MAX     1000000
+constexpr int COMMAND_SIZE = 300;
+constexpr int OUTSTANDING_MAX = 256;
+constexpr int SAMPLES_MAX = 1000000;
 
 struct slot {
     struct proposal proposal;

@@ -20,10 +20,10 @@
 #include <sys/resource.h>
 #include <sys/wait.h>
 
-#define MIB           (1024u * 1024)
-#define WRITE_BYTES   1024u
-#define PACKET_BYTES  (64u * 1024)
-#define IN_FLIGHT_MAX (2u * MIB) /* In one direction, so for half a round trip. */
+constexpr unsigned MIB = 1024 * 1024;
+constexpr unsigned WRITE_BYTES = 1024;
+constexpr unsigned PACKET_BYTES = 64 * 1024;
+constexpr unsigned IN_FLIGHT_MAX = 2u * MIB; /* In one direction, so for half a round trip. */
 
 static struct {
     uint64_t state_mib, round_trip_ms, link_mbit, restore_s, writes_per_s, limit_s;

@@ -13,9 +13,9 @@
  * fdatasync of the same bytes on the same disk: `bench_raft_log [directory [seconds]]`. Not a test:
  * it prints, and compares in one run. */
 
-#define ENTRY_SIZE      304
-#define SAMPLES_MAX     2000000
-#define OUTSTANDING_MAX 256
+constexpr int ENTRY_SIZE = 304;
+constexpr int SAMPLES_MAX = 2000000;
+constexpr int OUTSTANDING_MAX = 256;
 
 struct bench;
 

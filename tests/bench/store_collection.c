@@ -25,8 +25,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define BATCH      32u
-#define RESULT_MAX (64u * 1024)
+constexpr unsigned BATCH = 32;
+constexpr unsigned RESULT_MAX = 64 * 1024;
 
 struct load {
     struct catalog *catalog;

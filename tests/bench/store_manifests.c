@@ -20,8 +20,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define BATCH     64
-#define BYTES_MAX (256u * 1024)
+constexpr int BATCH = 64;
+constexpr unsigned BYTES_MAX = 256 * 1024;
 
 struct load {
     struct catalog *catalog;

@@ -10,7 +10,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 /* Escapes and long numbers make the written form longer, never this much. */
-#define WRITTEN_MAX ((size_t)1024 * 1024)
+constexpr size_t WRITTEN_MAX = 1024 * 1024;
 
 static void write_and_read(const json_t *value)
 {

@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-#define LIMIT ((size_t)4 << 20)
+constexpr size_t LIMIT = 4 << 20;
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

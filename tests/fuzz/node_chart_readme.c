@@ -6,7 +6,7 @@
 #include "node/api/lists/chart_files.h"
 #include "tests/lib/gzip.h"
 
-#define README_MAX 700u
+constexpr unsigned README_MAX = 700;
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -10,7 +10,7 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-#define COMMANDS_MAX 16
+constexpr int COMMANDS_MAX = 16;
 
 static const char *const actors[] = {"ci", "alice", "bob", "eve", "admin"};
 

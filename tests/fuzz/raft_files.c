@@ -32,13 +32,13 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-#define CLUSTER   "0123456789abcdef0123456789abcdef"
-#define MEMBER    7u
-#define TERM      3u
-#define ENTRY_MAX 200u
-#define ENTRIES   12u /* In each of two segments, in batches of two. */
-#define EDIT_SIZE 7u
-#define EDITS_MAX 8u
+#define CLUSTER "0123456789abcdef0123456789abcdef"
+constexpr unsigned MEMBER = 7;
+constexpr unsigned TERM = 3;
+constexpr unsigned ENTRY_MAX = 200;
+constexpr unsigned ENTRIES = 12; /* In each of two segments, in batches of two. */
+constexpr unsigned EDIT_SIZE = 7;
+constexpr unsigned EDITS_MAX = 8;
 
 enum { FILE_SEGMENT_1, FILE_SEGMENT_2, FILE_VOTE, FILE_SNAPSHOT, FILES_N };
 

@@ -18,7 +18,7 @@
 
 #include <signal.h>
 
-#define TEXT_MAX 4096
+constexpr int TEXT_MAX = 4096;
 
 /* --- the worker ------------------------------------------------------------------------------- */
 

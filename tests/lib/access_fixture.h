@@ -15,8 +15,8 @@
 #include <jansson.h>
 
 /* The time of day at which each test begins. */
-#define ACCESS_NOW_S  1800000000ull
-#define ACCESS_NOW_MS (ACCESS_NOW_S * 1000)
+constexpr uint64_t ACCESS_NOW_S = 1800000000;
+constexpr uint64_t ACCESS_NOW_MS = ACCESS_NOW_S * 1000;
 
 struct access_fixture {
     struct catalog_fixture catalog;

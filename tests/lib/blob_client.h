@@ -16,9 +16,9 @@
 #include "store/catalog/table.h"
 #include "tests/lib/blob_cluster.h"
 
-#define BIG_SIZE       (9u * 1024 * 1024 + 123)
-#define BLOB_TEST_SIZE (1024u * 1024)
-#define POLLS_MAX      12000 /* One each 10 ms; only ends tests that hang. */
+constexpr unsigned BIG_SIZE = 9 * 1024 * 1024 + 123;
+constexpr unsigned BLOB_TEST_SIZE = 1024 * 1024;
+constexpr int POLLS_MAX = 12000; /* One each 10 ms; only ends tests that hang. */
 
 /* The SHA-256 digest of the content, as text. */
 void digest_text(struct bytes content, char text[DIGEST_TEXT_MAX]);

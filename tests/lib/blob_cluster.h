@@ -43,9 +43,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define NODES          3
-#define TEST_CLUSTER   "0123456789abcdef0123456789abcdef"
-#define TEST_REPAIR_MS 100
+constexpr int NODES = 3;
+#define TEST_CLUSTER "0123456789abcdef0123456789abcdef"
+constexpr int TEST_REPAIR_MS = 100;
 
 struct test_node;
 

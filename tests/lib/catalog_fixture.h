@@ -26,7 +26,7 @@
 
 /* A catalog in a temporary directory, and commands that are applied to it one entry at a time. */
 
-#define FIXTURE_ROWS_MAX 256
+constexpr int FIXTURE_ROWS_MAX = 256;
 
 struct catalog_fixture {
     char directory[64];

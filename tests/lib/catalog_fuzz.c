@@ -48,8 +48,8 @@ static uint64_t fuzz_as_of(struct fuzz *fuzz)
     return fuzz_number(fuzz, 4) == 0 ? fuzz_number(fuzz, 400000) : UINT64_MAX;
 }
 
-#define FUZZ_MEMBERS 12
-#define FUZZ_HOLDERS 8
+constexpr int FUZZ_MEMBERS = 12;
+constexpr int FUZZ_HOLDERS = 8;
 
 /* Mostly members: a push needs two of them. */
 static void fuzz_holders(struct fuzz *fuzz, uint64_t holders[FUZZ_HOLDERS])
@@ -287,7 +287,7 @@ static void fuzz_member(struct fuzz *fuzz, struct buffer *out, const struct comm
 }
 
 /* Where the body begins. The envelope stays intact, because an unknown version stops the node. */
-#define FUZZ_BODY 30
+constexpr int FUZZ_BODY = 30;
 
 void fuzz_damage(struct fuzz *fuzz, struct buffer *out)
 {

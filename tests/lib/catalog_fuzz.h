@@ -50,7 +50,7 @@ void fuzz_next(struct fuzz *fuzz, struct buffer *out);
 void fuzz_init(struct fuzz *fuzz, uint64_t seed);
 void fuzz_release(struct fuzz *fuzz);
 
-#define FUZZ_ENTRY_MAX 5
+constexpr int FUZZ_ENTRY_MAX = 5;
 
 /* Apply an entry of n commands. Appends the results to *all unless that is NULL. */
 void fuzz_apply(struct catalog *catalog, uint64_t index, uint64_t time_ms,

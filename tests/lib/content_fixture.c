@@ -6,7 +6,7 @@
 #include <string.h>
 
 #define COMMAND_STEP ((enum command_kind)900)
-#define RULES_MAX    8u
+constexpr unsigned RULES_MAX = 8;
 
 /* --- commands --------------------------------------------------------------------------------- */
 

@@ -54,7 +54,7 @@ struct content_part {
     const char *note; /* The text whose hash is the reference's note. */
     bool is_external;
 };
-#define CONTENT_PARTS_MAX 4u
+constexpr unsigned CONTENT_PARTS_MAX = 4;
 
 /* A manifest. Texts that are NULL are absent, and so are parts without content. */
 struct content_shape {

@@ -24,7 +24,7 @@
 #define IN_TOTO  "application/vnd.in-toto+json"
 #define JOSE     "application/jose+json"
 #define MANIFEST "application/vnd.oci.image.manifest.v1+json"
-#define NOW_MS   1800000000000ULL
+constexpr uint64_t NOW_MS = 1800000000000;
 
 struct evidence_fixture {
     struct digest subject;

@@ -20,8 +20,8 @@
 #include <string.h>
 #include <uv.h>
 
-#define FAKE_MAX   64u
-#define FAKE_PIECE (64u * 1024)
+constexpr unsigned FAKE_MAX = 64;
+constexpr unsigned FAKE_PIECE = 64 * 1024;
 
 struct fake_content {
     char repository[64], reference[200]; /* As the upstream names them. */

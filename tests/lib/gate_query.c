@@ -10,7 +10,7 @@
 
 #include <stdlib.h>
 
-#define QUERY_REFERENCES_MAX 10000
+constexpr int QUERY_REFERENCES_MAX = 10000;
 
 static const char *or_else(const char *text, const char *fallback)
 {

@@ -10,8 +10,8 @@
  * commit, this shows the whole outcome and changes nothing. All JSON in the arguments may have '
  * in place of ", so that tables need no backslashes. */
 
-#define QUERY_WEB        "dev/shop/web"
-#define QUERY_IMAGES_MAX 3
+#define QUERY_WEB "dev/shop/web"
+constexpr int QUERY_IMAGES_MAX = 3;
 
 /* Create or replace a pipeline. */
 enum error query_pipeline(struct catalog_fixture *fixture, const char *name, const char *document);

@@ -4,9 +4,9 @@
 #include "store/catalog/origins.h"
 #include "tests/lib/registry_scan_fixture.h"
 
-#define ROOTS_MAX     2
-#define MANIFESTS_MAX (3 * ROOTS_MAX)
-#define CHANNEL       "stable"
+constexpr int ROOTS_MAX = 2;
+constexpr int MANIFESTS_MAX = 3 * ROOTS_MAX;
+#define CHANNEL "stable"
 
 struct manifest {
     struct trial_image image;

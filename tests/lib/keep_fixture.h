@@ -13,7 +13,7 @@
 
 /* Retention rules, expiring tags and undeletion in a catalog. */
 
-#define UNDO_MS ((uint64_t)24 * 3600 * 1000)
+constexpr uint64_t UNDO_MS = 24 * 3600 * 1000;
 
 /* A rule with one pattern of each kind; stage NULL: none. Other settings as in *keep. */
 enum error put_rule_of(struct catalog_fixture *fixture, const char *name, const char *repositories,

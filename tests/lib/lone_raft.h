@@ -11,7 +11,7 @@
 
 #include <string.h>
 
-#define SERVERS 3
+constexpr int SERVERS = 3;
 
 /* A state machine without state, for struct raft_fsm. */
 int machine_apply(struct raft_fsm *fsm, const struct raft_buffer *buffer, void **result);

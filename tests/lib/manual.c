@@ -1,6 +1,6 @@
 #include "tests/lib/manual.h"
 
-#define MANUAL_SIZE_MAX (1024u * 1024)
+constexpr unsigned MANUAL_SIZE_MAX = 1024 * 1024;
 
 void manual_read(const char *path, struct buffer *out)
 {

@@ -35,7 +35,7 @@
     "{\"id\":\"4eyes\",\"type\":\"approvals\",\"rules\":[{\"group\":\"managers\",\"min\":2}],"     \
     "\"expire\":\"48h\"}]}]}"
 
-#define HOUR_MS ((uint64_t)3600 * 1000)
+constexpr uint64_t HOUR_MS = 3600 * 1000;
 
 /* person: the owner of the account; "": the account itself. */
 void shop_account(struct catalog_fixture *fixture, const char *name, const char *glob,
@@ -62,7 +62,7 @@ void shop_go_forward_only(struct catalog_fixture *fixture);
  * also tried with values of other types. */
 enum error shop_gate(struct catalog_fixture *fixture, const char *gate);
 
-#define SHOP_LEVEL_OWN 0u
+constexpr unsigned SHOP_LEVEL_OWN = 0;
 
 /* level: the cluster's feature level, as if it had members of an older release; SHOP_LEVEL_OWN:
  * this program's. */

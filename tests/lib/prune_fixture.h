@@ -8,7 +8,7 @@
 
 /* Pruning of history over the catalog of promotion_fixture.h, as the leader does it. */
 
-#define MONTH_MS (30 * DAY_MS)
+constexpr uint64_t MONTH_MS = 30 * DAY_MS;
 
 /* Set the three lifetimes, as the user "admin". */
 enum error keep_history(struct catalog_fixture *fixture, uint64_t audit_ms, uint64_t tags_ms,

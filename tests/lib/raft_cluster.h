@@ -24,12 +24,12 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define NODES_MAX   6
-#define NUMBERS_MAX 65536
-#define WAIT_MS     60000u /* Only ends tests that hang. */
+constexpr int NODES_MAX = 6;
+constexpr int NUMBERS_MAX = 65536;
+constexpr unsigned WAIT_MS = 60000; /* Only ends tests that hang. */
 
-#define CLUSTER_SEGMENT_SIZE (9u << 20) /* About the least; each start writes two. */
-#define CLUSTER_ID           "0123456789abcdef0123456789abcdef"
+constexpr unsigned CLUSTER_SEGMENT_SIZE = 9 << 20; /* About the least; each start writes two. */
+#define CLUSTER_ID "0123456789abcdef0123456789abcdef"
 
 /* A command is a number (8 bytes, followed by anything). Its result is the count of different
  * numbers so far, including it. A repeated number changes nothing. */

@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SET_MAX       4
-#define PUSH_TAGS_MAX 1000
+constexpr int SET_MAX = 4;
+constexpr int PUSH_TAGS_MAX = 1000;
 
 static void put_pipeline(struct story *story, bool is_open)
 {

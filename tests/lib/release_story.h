@@ -35,8 +35,8 @@
  * A push or a deletion opens the stage for that moment if it is closed. In a push, a tag such as
  * "b{3}" stands for b0001, b0002 and b0003. */
 
-#define STORY_IMAGES_MAX 64
-#define STORY_TEXT_MAX   512
+constexpr int STORY_IMAGES_MAX = 64;
+constexpr int STORY_TEXT_MAX = 512;
 
 struct story {
     struct catalog_fixture fixture;

@@ -2,7 +2,7 @@
 
 #include "node/remotes/uses.h"
 
-#define INTERVAL_MS 200u
+constexpr unsigned INTERVAL_MS = 200;
 
 /* --- the nodes -------------------------------------------------------------------------------- */
 

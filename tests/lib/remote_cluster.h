@@ -27,8 +27,8 @@
 #define WEB        "hub/library/web"
 #define TAG_TARGET "/cached/" WEB "/manifests/1"
 #define IMAGE_TYPE "application/vnd.oci.image.manifest.v1+json"
-#define LAYER_SIZE (3u * 1024 * 1024 + 17)
-#define FRESH_MS   1000u /* The minimum for a remote. */
+constexpr unsigned LAYER_SIZE = 3 * 1024 * 1024 + 17;
+constexpr unsigned FRESH_MS = 1000; /* The minimum for a remote. */
 
 /* --- the nodes -------------------------------------------------------------------------------- */
 

@@ -20,7 +20,7 @@
 
 #define RETENTION_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
 #define WEB                  "dev/shop/web"
-#define DAY_MS               (24 * HOUR_MS)
+constexpr uint64_t DAY_MS = 24 * HOUR_MS;
 
 struct found_tags {
     char names[RETENTION_BATCH_MAX][TAG_MAX_SIZE + 1];

@@ -19,9 +19,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#define CLIENTS_MAX 256
-#define ENTRIES_MAX 128
-#define MESSAGE_MAX ((size_t)4 * 1024 * 1024)
+constexpr int CLIENTS_MAX = 256;
+constexpr int ENTRIES_MAX = 128;
+constexpr size_t MESSAGE_MAX = 4 * 1024 * 1024;
 
 struct client {
     int fd;

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#define RUN_STEP_MS 50u
+constexpr unsigned RUN_STEP_MS = 50;
 
 struct scripted_log scripted_log;
 

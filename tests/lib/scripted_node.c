@@ -23,8 +23,8 @@
 #include <sys/syscall.h>
 #include <time.h>
 
-#define BODY_MAX ((size_t)64 * 1024 * 1024)
-#define UPTIME_S 86400 /* The monotonic clock at scripted_open(). */
+constexpr size_t BODY_MAX = 64 * 1024 * 1024;
+constexpr int UPTIME_S = 86400; /* The monotonic clock at scripted_open(). */
 /* The real function takes the place of this one if the test links its module. */
 #define REPLACEABLE [[gnu::weak]]
 

@@ -24,7 +24,7 @@
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/directory.h"
 
-#define SCRIPTED_CALLS_MAX  1100
+constexpr int SCRIPTED_CALLS_MAX = 1100;
 #define SCRIPTED_REPOSITORY "dev/a"
 
 /* Answers other than an HTTP status. */
@@ -109,8 +109,8 @@ struct upload_id scripted_upload_id(const char *order);
  * valid until the next call. */
 struct bytes scripted_content(size_t size, const char *order);
 /* Small content that differs for each number, and stays valid. */
-#define SCRIPTED_NUMBERS       4200u
-#define SCRIPTED_NUMBERED_SIZE 20u
+constexpr unsigned SCRIPTED_NUMBERS = 4200;
+constexpr unsigned SCRIPTED_NUMBERED_SIZE = 20;
 struct bytes scripted_numbered(size_t number);
 struct digest scripted_digest(struct bytes content);
 /* Gives the content a record with exactly these holders. It writes no file. */

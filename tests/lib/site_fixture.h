@@ -25,7 +25,7 @@ enum error site_create(struct catalog_fixture *fixture, const char *name, unsign
 enum error site_switch_to(struct catalog_fixture *fixture, const char *name);
 
 /* Pushes the blob with this content to dev/a, in the slot SITE_SLOT. */
-#define SITE_SLOT 7u
+constexpr unsigned SITE_SLOT = 7;
 enum error site_push(struct catalog_fixture *fixture, const char *content, const uint64_t *holders,
                      size_t n);
 /* The member reports that it has got, or lost, a copy. */

@@ -1,7 +1,7 @@
 #include "tests/lib/small_server.h"
 
-#define SMALL_LOG_MAX     ((size_t)64 * 1024)
-#define SMALL_REQUEST_MAX ((size_t)16 * 1024)
+constexpr size_t SMALL_LOG_MAX = 64 * 1024;
+constexpr size_t SMALL_REQUEST_MAX = 16 * 1024;
 
 struct small_client {
     uv_tcp_t tcp;

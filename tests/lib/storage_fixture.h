@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 #define FIXTURE_CLUSTER "0123456789abcdef0123456789abcdef"
-#define FIXTURE_ID      7u
+constexpr unsigned FIXTURE_ID = 7;
 
 struct fixture {
     uv_loop_t loop;

@@ -20,8 +20,8 @@
 
 /* Two transports on loopback, each with a snapshot made of numbers. */
 
-#define CLUSTER  "0123456789abcdef0123456789abcdef"
-#define GUARD_MS 120000 /* Only ends tests that hang. */
+#define CLUSTER "0123456789abcdef0123456789abcdef"
+constexpr int GUARD_MS = 120000; /* Only ends tests that hang. */
 
 struct node {
     uint64_t id;

@@ -28,8 +28,8 @@
 #define MANIFEST "{\"schemaVersion\":2}"
 #define TYPE     "Content-Type: application/vnd.oci.image.manifest.v1+json; charset=utf-8"
 #define LAYER    "0123456789abcdefghij"
-#define WAIT_MS  60000 /* Only ends tests that hang. */
-#define TEXT_MAX 2048
+constexpr int WAIT_MS = 60000; /* Only ends tests that hang. */
+constexpr int TEXT_MAX = 2048;
 
 struct asked {
     struct upstream_request request;

@@ -12,7 +12,7 @@
 #include <libnetfilter_queue/libnetfilter_queue.h>
 #include <linux/netfilter.h>
 
-#define WAITING_MAX 65536
+constexpr int WAITING_MAX = 65536;
 
 static struct {
     long long due;

@@ -27,10 +27,10 @@
 #include <jansson.h>
 #include <stdlib.h>
 
-#define NOTE_MAX   1000
-#define NOTE_KIND  ((enum command_kind)99)
-#define NOTE_KEY   BYTES_LITERAL("next-note")
-#define NEXT_LEVEL 1000u
+constexpr int NOTE_MAX = 1000;
+#define NOTE_KIND ((enum command_kind)99)
+#define NOTE_KEY  BYTES_LITERAL("next-note")
+constexpr unsigned NEXT_LEVEL = 1000;
 
 const char program_version[] = CAISSON_VERSION "-next";
 

@@ -20,21 +20,21 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define SERVERS      3
-#define COMMANDS_MAX 8192
-#define FAULTS_MS    25000
-#define LEADER_MS    30000
-#define HEAL_MS      60000
+constexpr int SERVERS = 3;
+constexpr int COMMANDS_MAX = 8192;
+constexpr int FAULTS_MS = 25000;
+constexpr int LEADER_MS = 30000;
+constexpr int HEAL_MS = 60000;
 
 /* With a sanitizer each takes 30 times as long, and a fraction of them shows what it looks for. */
 #ifdef __SANITIZE_ADDRESS__
-#define GUARDED_RUNS 300
-#define CONTROL_RUNS 200
+constexpr int GUARDED_RUNS = 300;
+constexpr int CONTROL_RUNS = 200;
 #else
-#define GUARDED_RUNS 3000
-#define CONTROL_RUNS 1000
+constexpr int GUARDED_RUNS = 3000;
+constexpr int CONTROL_RUNS = 1000;
 #endif
-#define WORKERS 2
+constexpr int WORKERS = 2;
 
 enum outcome {
     OUTCOME_NOT_RUN,

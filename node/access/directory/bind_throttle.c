@@ -12,7 +12,7 @@
 #include <string.h>
 #include <uv.h>
 
-#define SLICE_NS 100000000u /* Interval for noticing that the node stops. */
+constexpr unsigned SLICE_NS = 100000000; /* Interval for noticing that the node stops. */
 
 struct turn {
     char provider[PROVIDER_NAME_MAX + 1];

@@ -11,7 +11,7 @@
  * thread of the node logs in at a time, and after a refusal none does for BIND_REFUSED_MS, or until
  * the directory's settings change. Any thread may call these functions. */
 
-#define BIND_REFUSED_MS (30u * 60 * 1000)
+constexpr unsigned BIND_REFUSED_MS = 30 * 60 * 1000;
 
 struct bind_throttle; /* One per node. */
 

@@ -29,10 +29,10 @@
  * its sessions. All share the health of servers, which acts as a circuit breaker: once no server of
  * a directory has answered, lookups fail at once, and one in each SILENT_MS tries again. */
 
-#define THREADS   4u
-#define LEFT_MS   30000u /* A server that did not answer is asked last for this long. */
-#define SILENT_MS 3000u  /* While all are silent, lookups fail at once for this long. */
-#define NAMES_MS  6000u  /* glibc asks the second name server after five seconds. */
+constexpr unsigned THREADS = 4;
+constexpr unsigned LEFT_MS = 30000;  /* A server that did not answer is asked last for this long. */
+constexpr unsigned SILENT_MS = 3000; /* While all are silent, lookups fail at once for this long. */
+constexpr unsigned NAMES_MS = 6000;  /* glibc asks the second name server after five seconds. */
 
 /* The state of a directory's servers, shared by all threads. */
 struct health {

@@ -22,10 +22,11 @@ struct errand_turn;
 struct outbound_rules;
 struct survey;
 
-#define LOOKUP_MS      8000u /* docker gives up a login after 15 s. */
-#define LOOKUPS_MAX    256u  /* Waiting lookups of one client; further ones get ERROR_BUSY. */
-#define LOOKUP_STEPS   8u
-#define RECHECK_PEOPLE PEOPLE_MAX
+constexpr unsigned LOOKUP_MS = 8000; /* docker gives up a login after 15 s. */
+constexpr unsigned LOOKUPS_MAX =
+    256; /* Waiting lookups of one client; further ones get ERROR_BUSY. */
+constexpr unsigned LOOKUP_STEPS = 8;
+constexpr unsigned RECHECK_PEOPLE = PEOPLE_MAX;
 
 enum lookup_kind {
     LOOKUP_PERSON,   /* Find a person by name, with their groups. */

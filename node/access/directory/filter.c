@@ -6,7 +6,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#define DEPTH_MAX  32u
+constexpr unsigned DEPTH_MAX = 32;
 #define NAME_BYTES "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-"
 
 size_t filter_attribute_size(const char *text)

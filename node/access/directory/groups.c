@@ -10,8 +10,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define AT_ONCE     50u /* The most names in one filter. */
-#define FILTER_SIZE ((size_t)256 * 1024)
+constexpr unsigned AT_ONCE = 50; /* The most names in one filter. */
+constexpr size_t FILTER_SIZE = 256 * 1024;
 
 /* --- mapped groups ---------------------------------------------------------------------------- */
 

@@ -17,11 +17,12 @@
 
 struct ldap_link;
 
-#define SID_MAX            68u
-#define GROUPS_DEPTH_MAX   10u
-#define GROUPS_SEEN_MAX    1000u
-#define GROUPS_RESOLVED_MS (600u * 1000) /* After this, ids are resolved again. */
-#define GROUPS_MISSING_MS  (5u * 1000)   /* The same while the server lacks one of the groups. */
+constexpr unsigned SID_MAX = 68;
+constexpr unsigned GROUPS_DEPTH_MAX = 10;
+constexpr unsigned GROUPS_SEEN_MAX = 1000;
+constexpr unsigned GROUPS_RESOLVED_MS = 600 * 1000; /* After this, ids are resolved again. */
+constexpr unsigned GROUPS_MISSING_MS =
+    5 * 1000; /* The same while the server lacks one of the groups. */
 
 struct mapped_group {
     uint8_t id[EXTERNAL_GROUP_SIZE]; /* The mapping's id. */

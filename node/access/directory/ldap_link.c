@@ -17,8 +17,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define RESULT_SLICE_MS 200u /* The stop of the node is noticed within this. */
-#define ANSWER_MAX      ((ber_len_t)64 * 1024 * 1024)
+constexpr unsigned RESULT_SLICE_MS = 200; /* The stop of the node is noticed within this. */
+constexpr ber_len_t ANSWER_MAX = 64 * 1024 * 1024;
 #define CONTROL_EXPIRED "2.16.840.1.113730.3.4.4"
 
 struct ldap_link {

@@ -12,15 +12,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FILTER_SIZE    ((size_t)64 * 1024)
-#define ATTRIBUTES_MAX 12u
-#define DAY_MS         (24ull * 3600 * 1000)
+constexpr size_t FILTER_SIZE = 64 * 1024;
+constexpr unsigned ATTRIBUTES_MAX = 12;
+constexpr uint64_t DAY_MS = 24 * 3600 * 1000;
 
 /* Bits of userAccountControl and msDS-User-Account-Control-Computed. */
-#define AD_DISABLED   0x2
-#define AD_LOCKED     0x10
-#define AD_EXPIRED    0x800000
-#define AD_SINCE_1601 11644473600000ull /* Milliseconds from 1601 to 1970. */
+constexpr int AD_DISABLED = 0x2;
+constexpr int AD_LOCKED = 0x10;
+constexpr int AD_EXPIRED = 0x800000;
+constexpr uint64_t AD_SINCE_1601 = 11644473600000; /* Milliseconds from 1601 to 1970. */
 
 /* The entries of people on each kind of server. */
 struct shape {

@@ -67,12 +67,12 @@ enum error person_find(struct ldap_link *link, const struct directory_traits *tr
                        struct bytes typed, struct person *out, struct reason *why);
 /* Find up to 50 people by their ids: found[i] is a copy of the person, or has no id if there is
  * none. */
-#define PEOPLE_MAX 50u
+constexpr unsigned PEOPLE_MAX = 50;
 enum error people_find(struct ldap_link *link, const struct directory_traits *traits,
                        const struct bytes *ids, size_t n, struct person *found, struct reason *why);
 /* Find any few people, *n of them. ERROR_DENIED: there are none, so the settings are wrong, or the
  * search account lacks rights. */
-#define PEOPLE_SAMPLE 5u
+constexpr unsigned PEOPLE_SAMPLE = 5;
 enum error people_sample(struct ldap_link *link, const struct directory_traits *traits,
                          struct person found[PEOPLE_SAMPLE], size_t *n, struct reason *why);
 /* Check that an empty answer about a person can be believed: the search account, whose name is

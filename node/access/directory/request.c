@@ -11,15 +11,15 @@
 
 /* A node whose packets are dropped uses up the whole time of a lookup. The next one still gets this
  * much, which keeps a login within docker's 15 seconds. */
-#define SPARE_MS 3000u
+constexpr unsigned SPARE_MS = 3000;
 
 /* Members exchange these by their place in the lists, so only append to them. */
 static const enum lookup_kind kinds[] = {LOOKUP_PERSON, LOOKUP_PASSWORD, LOOKUP_PEOPLE};
 static const enum error errors[] = {ERROR_DENIED,       OK,         ERROR_NOT_FOUND,
                                     ERROR_UNAUTHORIZED, ERROR_BUSY, ERROR_UNAVAILABLE};
 
-#define KINDS_N  (sizeof kinds / sizeof kinds[0])
-#define ERRORS_N (sizeof errors / sizeof errors[0])
+constexpr size_t KINDS_N = sizeof kinds / sizeof kinds[0];
+constexpr size_t ERRORS_N = sizeof errors / sizeof errors[0];
 
 /* --- people and their groups in JSON ---------------------------------------------------------- */
 

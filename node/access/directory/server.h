@@ -15,7 +15,7 @@ enum directory_kind {
     DIRECTORY_AD        /* Active Directory, Samba. */
 };
 
-#define DN_MAX 1024u
+constexpr unsigned DN_MAX = 1024;
 
 struct directory_traits {
     enum directory_kind kind;

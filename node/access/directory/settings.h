@@ -13,12 +13,12 @@
 /* The settings of a directory in its provider (store/catalog/access/providers.h), in the form that
  * the API takes. */
 
-#define DIRECTORY_SERVERS_MAX     8u
-#define DIRECTORY_PASSWORD_MAX    1024u
-#define DIRECTORY_SECRET          "directory" /* The purpose for sealing its password. */
-#define DIRECTORY_RECHECK_MS      (15u * 60 * 1000)
-#define DIRECTORY_OFFLINE_MS      (4u * 60 * 60 * 1000)
-#define DIRECTORY_RECHECK_MOST_MS (24u * 60 * 60 * 1000)
+constexpr unsigned DIRECTORY_SERVERS_MAX = 8;
+constexpr unsigned DIRECTORY_PASSWORD_MAX = 1024;
+#define DIRECTORY_SECRET "directory" /* The purpose for sealing its password. */
+constexpr unsigned DIRECTORY_RECHECK_MS = 15 * 60 * 1000;
+constexpr unsigned DIRECTORY_OFFLINE_MS = 4 * 60 * 60 * 1000;
+constexpr unsigned DIRECTORY_RECHECK_MOST_MS = 24 * 60 * 60 * 1000;
 
 struct directory_settings {
     struct ldap_server servers[DIRECTORY_SERVERS_MAX];

@@ -13,7 +13,7 @@ struct directory_traits;
 struct ldap_link;
 struct mapped_groups;
 
-#define SURVEY_WARNINGS 20u
+constexpr unsigned SURVEY_WARNINGS = 20;
 
 struct survey {
     struct reason warnings[SURVEY_WARNINGS];

@@ -16,8 +16,8 @@
  * certificate is the only URI in its subject alternative names, as in SPIFFE; trust rules see it as
  * the claim "uri". */
 
-#define CERTIFICATE_CLAIM    "uri"
-#define CERTIFICATE_CHECK_MS 60000u /* A checked chain counts this long. */
+#define CERTIFICATE_CLAIM "uri"
+constexpr unsigned CERTIFICATE_CHECK_MS = 60000; /* A checked chain counts this long. */
 
 struct catalog_txn;
 

@@ -16,10 +16,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ANSWER_MAX (4 * JWT_MAX) /* Each of the tokens in an answer may have all groups. */
-#define FORM_MAX   (2 * JWT_MAX)
-#define PASS_ON_MS 20000u /* After this, no further member is asked: a person may be waiting. */
-#define ACCEPT     "Accept: application/json"
+constexpr size_t ANSWER_MAX = 4 *
+                              JWT_MAX; /* Each of the tokens in an answer may have all groups. */
+constexpr size_t FORM_MAX = 2 * JWT_MAX;
+constexpr unsigned PASS_ON_MS =
+    20000; /* After this, no further member is asked: a person may be waiting. */
+#define ACCEPT "Accept: application/json"
 
 /* --- life ------------------------------------------------------------------------------------- */
 

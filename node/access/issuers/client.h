@@ -23,7 +23,7 @@
 struct issuer_client;
 struct worker;
 
-#define ISSUER_ASK_MS 8000
+constexpr int ISSUER_ASK_MS = 8000;
 
 /* OK: client->body is the answer. ERROR_UNAVAILABLE: there is none, or one that says "try later".
  * Other errors: a refusal. After an error, client->why names the issuer and quotes it; the owner

@@ -11,8 +11,8 @@
 
 struct outbound_request;
 
-#define DISCOVERY_MAX     ((size_t)64 * 1024)
-#define DISCOVERY_URL_MAX (ISSUER_URL_MAX + 64u)
+constexpr size_t DISCOVERY_MAX = 64 * 1024;
+constexpr unsigned DISCOVERY_URL_MAX = ISSUER_URL_MAX + 64u;
 
 /* Its address. issuer: the URL in the settings. */
 void discovery_url(const char *issuer, char url[DISCOVERY_URL_MAX]);

@@ -14,8 +14,8 @@
 
 #include <string.h>
 
-#define SEAL     "issuer"
-#define WORD_MAX 255u /* The maximum size of an id or a claim's name, in bytes. */
+#define SEAL "issuer"
+constexpr unsigned WORD_MAX = 255; /* The maximum size of an id or a claim's name, in bytes. */
 
 static const char *const new_settings[] = {
     "device_client_id", "client_auth", "name_claim", "groups_claim", "recheck", "lapse", NULL};

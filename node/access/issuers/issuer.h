@@ -23,7 +23,7 @@ struct catalog_txn;
 struct issuer_preset;
 struct identity_provider;
 
-#define ISSUER_URL_MAX 500u
+constexpr unsigned ISSUER_URL_MAX = 500;
 
 enum client_auth { CLIENT_AUTH_AUTO, CLIENT_AUTH_BASIC, CLIENT_AUTH_POST, CLIENT_AUTH_NONE };
 

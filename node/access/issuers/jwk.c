@@ -20,10 +20,10 @@
 #include <string.h>
 #include <uv.h>
 
-#define PART_MAX     1024 /* Bytes of a modulus: RSA of 8,192 bits. */
-#define EXPONENT_MAX 8    /* Large exponents make checking signatures slow. */
-#define HALF_MAX     66   /* Bytes of a coordinate: P-521. */
-#define ED25519_SIZE 32
+constexpr int PART_MAX = 1024;  /* Bytes of a modulus: RSA of 8,192 bits. */
+constexpr int EXPONENT_MAX = 8; /* Large exponents make checking signatures slow. */
+constexpr int HALF_MAX = 66;    /* Bytes of a coordinate: P-521. */
+constexpr int ED25519_SIZE = 32;
 
 /* A kind of key. */
 struct kind {
@@ -271,7 +271,7 @@ bool jwk_verifies(const struct jwk_ready *key, const char *algorithm, struct byt
 
 /* --- keys that are kept ----------------------------------------------------------------------- */
 
-#define KEPT_MAX 32
+constexpr int KEPT_MAX = 32;
 
 struct jwk_cache {
     uv_mutex_t lock;

@@ -13,9 +13,9 @@
 /* Can any key verify the algorithm that a token names? */
 bool jwk_supports(const char *algorithm);
 
-#define JWK_SET_MAX  ((size_t)256 * 1024) /* As published, with certificates. */
-#define JWK_KEYS_MAX 64
-#define JWK_ID_MAX   256
+constexpr size_t JWK_SET_MAX = 256 * 1024; /* As published, with certificates. */
+constexpr int JWK_KEYS_MAX = 64;
+constexpr int JWK_ID_MAX = 256;
 
 /* Read a published set, and keep only the parts needed for checking: {"keys": [...]} with the
  * public parts of the usable keys. The caller frees it. ERROR_INVALID: not a key set, or without a
@@ -38,7 +38,7 @@ bool jwk_verifies(const struct jwk_ready *key, const char *algorithm, struct byt
 
 /* Recently used keys, for all workers. label: identifies the key and the version of its set, at
  * most JWK_LABEL_MAX bytes. */
-#define JWK_LABEL_MAX 400
+constexpr int JWK_LABEL_MAX = 400;
 struct jwk_cache;
 struct jwk_cache *jwk_cache_open(void);
 void jwk_cache_close(struct jwk_cache *cache);

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#define SIGNATURE_MAX 1024
+constexpr int SIGNATURE_MAX = 1024;
 
 /* --- reading ---------------------------------------------------------------------------------- */
 

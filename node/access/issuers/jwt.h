@@ -8,8 +8,9 @@
 
 /* Tokens of issuers: JWTs (RFC 7519) in the compact form, signed. Pure. */
 
-#define JWT_MAX    ((size_t)240 * 1024) /* 1,000 groups with names of 175 bytes. */
-#define JWT_SKEW_S 60 /* Tolerated difference between an issuer's clock and the members'. */
+constexpr size_t JWT_MAX = 240 * 1024; /* 1,000 groups with names of 175 bytes. */
+constexpr int JWT_SKEW_S =
+    60; /* Tolerated difference between an issuer's clock and the members'. */
 
 /* A parsed token. Trust nothing in it before checking its signature (jwk_verifies()). */
 struct jwt {

@@ -34,9 +34,9 @@
  * owns the issuer's settings, and calls back all who wait, each on its own worker's loop. The slot
  * stays: it has the times and the last reason. */
 
-#define WATCH_MS 30000u
-#define RETRY_MS 60000u /* For a refresh. */
-#define BURST_MS ((uint64_t)KEYS_BURST * KEYS_PAUSE_MS)
+constexpr unsigned WATCH_MS = 30000;
+constexpr unsigned RETRY_MS = 60000; /* For a refresh. */
+constexpr uint64_t BURST_MS = (uint64_t)KEYS_BURST * KEYS_PAUSE_MS;
 
 /* This node's fetches of one issuer's keys. */
 struct slot {

@@ -18,10 +18,11 @@
 struct issuers; /* One per node: the times of fetches, and the waiting checks. */
 struct worker;
 
-#define KEYS_BURST      5u
-#define KEYS_PAUSE_MS   10000u
-#define KEYS_REFRESH_MS 3600000u
-#define KEYS_TIMEOUT_MS 8000u /* For each of the two requests: docker waits 15 s for a login. */
+constexpr unsigned KEYS_BURST = 5;
+constexpr unsigned KEYS_PAUSE_MS = 10000;
+constexpr unsigned KEYS_REFRESH_MS = 3600000;
+constexpr unsigned KEYS_TIMEOUT_MS =
+    8000; /* For each of the two requests: docker waits 15 s for a login. */
 
 struct issuers *issuers_open(void);
 /* Call it once all workers have ended. */

@@ -8,7 +8,7 @@
 
 /* Well-known issuers: their addresses, and the claims in their tokens. Pure. */
 
-#define CLAIM_TEXT_MAX 512
+constexpr int CLAIM_TEXT_MAX = 512;
 
 struct issuer_preset {
     const char *name;

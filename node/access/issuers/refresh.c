@@ -24,14 +24,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define RECHECK_MS (15ull * 60 * 1000)
+constexpr uint64_t RECHECK_MS = 15 * 60 * 1000;
 /* The default for the setting "lapse" equals the longest lifetime of a key. */
-#define LAPSE_MS    (30ull * 24 * 3600 * 1000)
-#define LEAST_MS    1000u
-#define TOKEN_MAX   (CONFIRMATION_TOKEN_SIZE - SEAL_EXTRA - 1)
-#define NAMES_SHOWN 3
-#define FOR_DEVICE  'd'
-#define FOR_BROWSER 'b'
+constexpr uint64_t LAPSE_MS = 30ull * 24 * 3600 * 1000;
+constexpr unsigned LEAST_MS = 1000;
+constexpr unsigned TOKEN_MAX = CONFIRMATION_TOKEN_SIZE - SEAL_EXTRA - 1;
+constexpr int NAMES_SHOWN = 3;
+constexpr char FOR_DEVICE = 'd';
+constexpr char FOR_BROWSER = 'b';
 
 /* --- settings --------------------------------------------------------------------------------- */
 

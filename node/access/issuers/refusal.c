@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define CODE_MOST        48
-#define DESCRIPTION_MOST 230
-#define SECRET_LEAST     8 /* A shorter one could be any word. */
+constexpr int CODE_MOST = 48;
+constexpr int DESCRIPTION_MOST = 230;
+constexpr int SECRET_LEAST = 8; /* A shorter one could be any word. */
 
 /* The first of these members that is a text. */
 static struct bytes first_text(const json_t *body, const char *const *keys)

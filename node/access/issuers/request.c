@@ -7,7 +7,7 @@
 
 #include <stdio.h>
 
-#define HEADERS_MAX 4u
+constexpr unsigned HEADERS_MAX = 4;
 
 static void tried_cb(struct outbound_request *http, enum error error, const struct reason *why)
 {

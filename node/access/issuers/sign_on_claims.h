@@ -18,7 +18,7 @@ struct catalog_txn;
 struct issuer;
 struct issuer_client;
 
-#define SIGN_ON_GROUPS_CUT 100 /* Okta silently sends no more than these. */
+constexpr int SIGN_ON_GROUPS_CUT = 100; /* Okta silently sends no more than these. */
 
 struct sign_on_claims {
     char name[ACCOUNT_NAME_PLAIN_MAX + 1]; /* For a new account. */

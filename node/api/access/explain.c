@@ -24,7 +24,7 @@
 
 #include <stdio.h>
 
-#define MISSING_MAX (TAG_MAX_SIZE + DIGEST_TEXT_MAX + 16)
+constexpr int MISSING_MAX = TAG_MAX_SIZE + DIGEST_TEXT_MAX + 16;
 
 /* --- now -------------------------------------------------------------------------------------- */
 

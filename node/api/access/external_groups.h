@@ -11,7 +11,7 @@
 /* The member "outside" of a group: groups in directories and issuers whose members belong to it, as
  * "SOURCE:VALUE". */
 
-#define EXTERNAL_GROUPS_OF_ONE 100u
+constexpr unsigned EXTERNAL_GROUPS_OF_ONE = 100;
 
 struct api_call;
 struct catalog_txn;

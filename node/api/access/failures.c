@@ -17,7 +17,7 @@
 #include "store/catalog/access/providers.h"
 #include "store/catalog/catalog_read.h"
 
-#define KNOWN_MAX (sizeof(struct reason) * 4 * FAILURE_KINDS * PROVIDERS_MAX)
+constexpr size_t KNOWN_MAX = sizeof(struct reason) * 4 * FAILURE_KINDS * PROVIDERS_MAX;
 
 static void add_known(void *data, const char *provider,
                       const struct provider_failure kinds[FAILURE_KINDS])

@@ -23,7 +23,7 @@
 
 #include <string.h>
 
-#define LIFE_DEFAULT_MS (12ull * 3600 * 1000)
+constexpr uint64_t LIFE_DEFAULT_MS = 12 * 3600 * 1000;
 
 /* --- GET -------------------------------------------------------------------------------------- */
 

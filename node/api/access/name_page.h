@@ -13,7 +13,7 @@
 
 struct api_call;
 
-#define NAME_PAGE_MAX 1000u
+constexpr unsigned NAME_PAGE_MAX = 1000;
 
 /* Set the answer to {key: [...]}, with what show makes of each name in the table (NULL: skip it).
  * ERROR_INVALID: the query is malformed. */

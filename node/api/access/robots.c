@@ -23,8 +23,8 @@
 #include "store/catalog/access/users.h"
 #include "store/catalog/table.h"
 
-#define LIFE_DEFAULT_MS    (90ull * 24 * 3600 * 1000)
-#define OVERLAP_DEFAULT_MS (24ull * 3600 * 1000)
+constexpr uint64_t LIFE_DEFAULT_MS = 90ull * 24 * 3600 * 1000;
+constexpr uint64_t OVERLAP_DEFAULT_MS = 24 * 3600 * 1000;
 
 /* --- reading ---------------------------------------------------------------------------------- */
 

@@ -13,8 +13,8 @@
 
 #include <stdlib.h>
 
-#define NOTE_MAX 4096
-#define ENDS     "ends_ms"
+constexpr int NOTE_MAX = 4096;
+#define ENDS "ends_ms"
 
 enum error sealed_note_write(struct worker *worker, const char *purpose, const json_t *note,
                              uint64_t life_ms, struct buffer *out)

@@ -38,14 +38,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define COOKIE      "caisson-sign-on"
-#define COOKIE_MS   (10ull * 60 * 1000)
-#define CODE_MS     (2ull * 60 * 1000)
-#define FOR_COOKIE  "sign-on"
-#define FOR_CODE    "sign-on code"
-#define RANDOM_SIZE 32
-#define RANDOM_TEXT (2 * RANDOM_SIZE + 1)
-#define ADDRESS_MAX 4096
+#define COOKIE "caisson-sign-on"
+constexpr uint64_t COOKIE_MS = 10 * 60 * 1000;
+constexpr uint64_t CODE_MS = 2 * 60 * 1000;
+#define FOR_COOKIE "sign-on"
+#define FOR_CODE   "sign-on code"
+constexpr int RANDOM_SIZE = 32;
+constexpr int RANDOM_TEXT = 2 * RANDOM_SIZE + 1;
+constexpr int ADDRESS_MAX = 4096;
 
 /* SHA-256 as base64url without padding, as PKCE requires. */
 static void challenge_of(struct bytes verifier, struct buffer *out)

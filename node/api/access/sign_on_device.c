@@ -18,10 +18,10 @@
 #include "node/http/login.h"
 #include "node/http/response.h"
 
-#define FOR_DEVICE  "sign-on device"
-#define NOTE_MAX    16384
-#define LIFE_MOST_S 1800
-#define INTERVAL_S  5 /* Default polling interval, and the increase on slow_down. */
+#define FOR_DEVICE "sign-on device"
+constexpr int NOTE_MAX = 16384;
+constexpr int LIFE_MOST_S = 1800;
+constexpr int INTERVAL_S = 5; /* Default polling interval, and the increase on slow_down. */
 
 static void failed(struct sign_on *login, enum error error, const struct reason *why)
 {

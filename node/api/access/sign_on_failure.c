@@ -9,10 +9,10 @@
 #include "node/http/record.h"
 #include "node/http/response.h"
 
-#define COOKIE    "caisson-refused"
-#define COOKIE_MS (5ull * 60 * 1000)
-#define PURPOSE   "sign-on refused"
-#define NOTE_TEXT ((size_t)4096)
+#define COOKIE "caisson-refused"
+constexpr uint64_t COOKIE_MS = 5 * 60 * 1000;
+#define PURPOSE "sign-on refused"
+constexpr size_t NOTE_TEXT = 4096;
 
 enum error sign_on_check_line(const struct exchange *exchange, struct reason *why)
 {

@@ -29,7 +29,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PAGE_MAX ((size_t)2 * 1024 * 1024)
+constexpr size_t PAGE_MAX = 2 * 1024 * 1024;
 
 /* The state of the call. */
 struct trial {

@@ -41,8 +41,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SCOPES_MAX 64
-#define FORM_MAX   (16u * 1024)
+constexpr int SCOPES_MAX = 64;
+constexpr unsigned FORM_MAX = 16 * 1024;
 
 /* The form of a POST; contains a password. */
 struct token_form {

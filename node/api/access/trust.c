@@ -29,7 +29,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LIFE_DEFAULT_MS (3600ull * 1000)
+constexpr uint64_t LIFE_DEFAULT_MS = 3600 * 1000;
 
 /* --- GET -------------------------------------------------------------------------------------- */
 

@@ -27,7 +27,7 @@
 
 #include <string.h>
 
-#define PASSWORD_LEAST 8
+constexpr int PASSWORD_LEAST = 8;
 
 /* --- reading ---------------------------------------------------------------------------------- */
 

@@ -39,7 +39,7 @@
 #include <unistd.h>
 
 /* Written between two checks of the free space. */
-#define SPACE_CHECK_BYTES ((uint64_t)8 * 1024 * 1024)
+constexpr uint64_t SPACE_CHECK_BYTES = 8 * 1024 * 1024;
 
 /* --- begin, extend, end ----------------------------------------------------------------------- */
 

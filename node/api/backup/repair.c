@@ -20,8 +20,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#define PAGE_MAX     10000u
-#define SEARCHED_MAX 20000u /* Records for one page, which may therefore be empty. */
+constexpr unsigned PAGE_MAX = 10000;
+constexpr unsigned SEARCHED_MAX = 20000; /* Records for one page, which may therefore be empty. */
 
 /* --- what is lost ----------------------------------------------------------------------------- */
 

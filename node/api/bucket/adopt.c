@@ -30,7 +30,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define BODY_MAX 4096u
+constexpr unsigned BODY_MAX = 4096;
 
 struct layer {
     char repository[NAME_MAX_SIZE + 1];

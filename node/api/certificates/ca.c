@@ -20,7 +20,7 @@
 
 #include <string.h>
 
-#define PEM_MAX (64u * 1024)
+constexpr unsigned PEM_MAX = 64 * 1024;
 
 static json_t *answer_of(struct bytes certificate)
 {

@@ -6,7 +6,7 @@
 /* How much content fits into a cluster. Placement gives each member a fixed share of the content,
  * so the first disk to fill decides, however much space the others have left. */
 
-#define CAPACITY_UNREPORTED UINT64_MAX
+constexpr uint64_t CAPACITY_UNREPORTED = UINT64_MAX;
 
 struct capacity {
     /* The part of all content that each member should hold, from 0 to 1, in the order of the

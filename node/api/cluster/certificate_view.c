@@ -11,7 +11,7 @@
 
 /* Members renew their certificates for each other after half of their lifetime. If less than this
  * is left, in per cent, the renewal fails. */
-#define PEERS_LEFT 45u
+constexpr unsigned PEERS_LEFT = 45;
 
 #define WARNING_CODE "certificate"
 

@@ -19,9 +19,9 @@
 
 /* A push waits for two copies, and further ones follow, so a cluster in use always has blobs with
  * too few. So many may be so old; more of them must be younger. */
-#define UNDER_WAY_FEW     100u
-#define UNDER_WAY_FEW_MS  300000u
-#define UNDER_WAY_MANY_MS 30000u
+constexpr unsigned UNDER_WAY_FEW = 100;
+constexpr unsigned UNDER_WAY_FEW_MS = 300000;
+constexpr unsigned UNDER_WAY_MANY_MS = 30000;
 
 /* The arguments for "%s%s" that append a link's last error, which may be "". */
 #define CAUSE(error) (error)[0] != '\0' ? ": " : "", (error)

@@ -12,10 +12,10 @@
 
 struct cluster_view;
 
-#define CLUSTER_HEALTH_PROBLEMS_MAX 32
-#define CLUSTER_HEALTH_TEXT_MAX     320
+constexpr int CLUSTER_HEALTH_PROBLEMS_MAX = 32;
+constexpr int CLUSTER_HEALTH_TEXT_MAX = 320;
 /* A report is made four times a second, and sent once a second. */
-#define CLUSTER_HEALTH_REPORT_COUNTS_MS 5000u
+constexpr unsigned CLUSTER_HEALTH_REPORT_COUNTS_MS = 5000;
 
 enum problem_kind {
     PROBLEM_NO_QUORUM,

@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define TITLE_MAX (ZONE_NAME_MAX + VIEW_NAME_MAX)
+constexpr int TITLE_MAX = ZONE_NAME_MAX + VIEW_NAME_MAX;
 
 struct zone_judge {
     const struct cluster_view *view;

@@ -42,10 +42,11 @@
 #include <unistd.h>
 
 /* More entries than are ever in progress at once. Another member's report is up to a second old. */
-#define OWN_LAG_MAX   1000
-#define OTHER_LAG_MAX 10000
+constexpr int OWN_LAG_MAX = 1000;
+constexpr int OTHER_LAG_MAX = 10000;
 
-#define LACKING_EXAMINED 100 /* Blobs with too few copies that are examined for their age. */
+constexpr int LACKING_EXAMINED =
+    100; /* Blobs with too few copies that are examined for their age. */
 
 /* --- lag of members --------------------------------------------------------------------------- */
 

@@ -23,7 +23,7 @@
 
 struct worker;
 
-#define VIEW_NAME_MAX 64
+constexpr int VIEW_NAME_MAX = 64;
 
 struct member_view {
     uint64_t id;

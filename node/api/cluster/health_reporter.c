@@ -36,15 +36,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LOOK_MS  250u
-#define PROBE_MS 2500u
+constexpr unsigned LOOK_MS = 250;
+constexpr unsigned PROBE_MS = 2500;
 /* A ping costs both ends some milliseconds for TLS. While pings succeed, the probes between them
  * only knock: they open a connection, and close it. */
-#define PING_MS 15000u
+constexpr unsigned PING_MS = 15000;
 /* An answer counts for so long: one probe may time out, if the next is answered at once. */
-#define ANSWER_COUNTS_MS (PROBE_MS + PEER_CONNECT_MS + 3 * LOOK_MS)
-#define FAILURES_BROKEN  2u
-#define RETRY_MOST_MS    1000u
+constexpr unsigned ANSWER_COUNTS_MS = PROBE_MS + PEER_CONNECT_MS + 3 * LOOK_MS;
+constexpr unsigned FAILURES_BROKEN = 2;
+constexpr unsigned RETRY_MOST_MS = 1000;
 
 /* The probes of one member, which try its ports in turn. It is reached if both ports for members
  * answer. The probes rest while the log has no link to it, which the health check knows. */

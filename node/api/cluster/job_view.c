@@ -16,7 +16,7 @@
 
 #include <inttypes.h>
 
-#define REPORT_MAX ((size_t)1024 * 1024) /* Leaves room for the jobs of later versions. */
+constexpr size_t REPORT_MAX = 1024 * 1024; /* Leaves room for the jobs of later versions. */
 
 static bool is_troubled(const struct job_health *health)
 {

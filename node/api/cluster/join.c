@@ -58,7 +58,7 @@
  * member. But a member that has run may have voted and acknowledged entries: a repeated request is
  * refused then, and the node has to join as a new member. */
 
-#define CERTIFICATE_MAX (32u * 1024)
+constexpr unsigned CERTIFICATE_MAX = 32 * 1024;
 
 struct joining {
     struct exchange *exchange;

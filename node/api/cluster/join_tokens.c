@@ -21,7 +21,7 @@
 
 /* Invitations. The secret is made here and shown once; the log contains its SHA-256. */
 
-#define TTL_DEFAULT_MS (24ll * 3600 * 1000)
+constexpr int64_t TTL_DEFAULT_MS = 24 * 3600 * 1000;
 
 /* The state of a request. */
 struct invitation {

@@ -29,7 +29,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#define ANSWER_MAX (16u * 1024)
+constexpr unsigned ANSWER_MAX = 16 * 1024;
 
 struct handover {
     struct exchange *exchange;

@@ -12,7 +12,7 @@
 
 #include <inttypes.h>
 
-#define WARNING_MAX 1024
+constexpr int WARNING_MAX = 1024;
 
 /* The nodes that need an administrator. Each belongs to the report of the first node that covers
  * it, which may be its own. */

@@ -34,9 +34,9 @@
 
 /* While content depends on the member, a removal looks again every LOOK_MS, until there has been no
  * progress for PATIENCE_MS. */
-#define LOOK_MS     200u
-#define PATIENCE_MS 10000u
-#define RECENT_MAX  1000u /* The most blobs whose age a dry run examines. */
+constexpr unsigned LOOK_MS = 200;
+constexpr unsigned PATIENCE_MS = 10000;
+constexpr unsigned RECENT_MAX = 1000; /* The most blobs whose age a dry run examines. */
 
 /* The state of a request. */
 struct removal {

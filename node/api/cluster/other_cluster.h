@@ -15,7 +15,7 @@
  *
  * It is a part of the readiness job, on the first worker. */
 
-#define OTHER_CLUSTER_SEARCH_MS 3000u
+constexpr unsigned OTHER_CLUSTER_SEARCH_MS = 3000;
 
 struct consensus_status;
 

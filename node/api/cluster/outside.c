@@ -33,7 +33,8 @@
 #include <stdlib.h>
 
 #define PEER_PATH "/internal/v1/services"
-#define CHECKS_MS 15000u /* The longest check: a directory, after a slow name server. */
+constexpr unsigned CHECKS_MS =
+    15000; /* The longest check: a directory, after a slow name server. */
 
 struct round {
     struct exchange *exchange;

@@ -14,7 +14,7 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-#define TELL_MS 60000
+constexpr int TELL_MS = 60000;
 
 struct reading {
     struct file_read read;

@@ -31,17 +31,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LOOK_LOG_MS     20
-#define LOOK_REACH_MS   250
-#define LOOK_CONTENT_MS 1000
-#define LOOK_SAFE_MS    2000
+constexpr int LOOK_LOG_MS = 20;
+constexpr int LOOK_REACH_MS = 250;
+constexpr int LOOK_CONTENT_MS = 1000;
+constexpr int LOOK_SAFE_MS = 2000;
 /* Members call again at least once a second. Until then, a silent one may well be running. */
-#define HEAR_MS 1250u
+constexpr unsigned HEAR_MS = 1250;
 /* Longer than a cache of names keeps an old address: 30 seconds in Kubernetes. */
-#define REACH_PATIENCE_MS 45000u
-#define STAND_IN_MS       10000u
-#define COMPLAIN_MS       30000u
-#define COMPLAIN_AGAIN_MS 300000u
+constexpr unsigned REACH_PATIENCE_MS = 45000;
+constexpr unsigned STAND_IN_MS = 10000;
+constexpr unsigned COMPLAIN_MS = 30000;
+constexpr unsigned COMPLAIN_AGAIN_MS = 300000;
 
 #define READY       "ready"
 #define LOOKING     "checking for content that this node is missing"

@@ -11,7 +11,7 @@
 
 enum figure { WAITING, OLDEST, FAILED, FINISHED, WORKERS, DATABASE_AGE, DATABASE_MAX_AGE, FIGURES };
 
-#define UNKNOWN UINT64_MAX /* It gets no sample. */
+constexpr uint64_t UNKNOWN = UINT64_MAX; /* It gets no sample. */
 
 static const struct {
     const char *name, *type, *help;

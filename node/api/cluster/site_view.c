@@ -18,7 +18,7 @@
 #include <stdio.h>
 
 /* A report is sent once a second, and may be about a proof that is a little older. */
-#define IN_TOUCH_MS (SITE_LINK_CUT_OFF_MS + 1000u)
+constexpr unsigned IN_TOUCH_MS = SITE_LINK_CUT_OFF_MS + 1000u;
 
 static uint64_t newest_commit(const struct consensus_status *log)
 {

@@ -19,9 +19,9 @@ struct catalog_txn;
 struct consensus_status;
 struct worker;
 
-#define SITE_LAG_UNKNOWN UINT64_MAX
+constexpr uint64_t SITE_LAG_UNKNOWN = UINT64_MAX;
 /* `status` reports a standby site whose lag is longer. */
-#define SITE_LAG_TOLERATED_MS 60000u
+constexpr unsigned SITE_LAG_TOLERATED_MS = 60000;
 
 struct site_view {
     char name[SITE_NAME_MAX + 1];

@@ -17,7 +17,7 @@
 
 #define PLACE "the site"
 /* What the standby site lacks at a switch-over is not lost, but pulls fetch it over the link. */
-#define SWITCH_OVER_LAG_MS 10000u
+constexpr unsigned SWITCH_OVER_LAG_MS = 10000;
 
 /* --- reading ---------------------------------------------------------------------------------- */
 

@@ -34,8 +34,8 @@
 #include <stdlib.h>
 
 /* Whatever a GET can answer must fit in a POST. */
-#define CONFIG_SIZE_MAX   (8u * 1024 * 1024)
-#define CONFIG_VALUES_MAX 2000000u
+constexpr unsigned CONFIG_SIZE_MAX = 8 * 1024 * 1024;
+constexpr unsigned CONFIG_VALUES_MAX = 2000000;
 
 static json_t *yaml_of(const json_t *documents)
 {

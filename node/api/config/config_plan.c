@@ -23,7 +23,7 @@
 /* Objects are compared by the commands that would create them: "1h" and "60m", or a list in another
  * order, are equal if the cluster stores the same for both. */
 
-#define KINDS_MAX 32u
+constexpr unsigned KINDS_MAX = 32;
 
 struct planning {
     struct config_plan *plan;

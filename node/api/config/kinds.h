@@ -18,7 +18,7 @@
 struct catalog_txn;
 struct command_result;
 
-#define SETTING_SECRETS_MAX 2
+constexpr int SETTING_SECRETS_MAX = 2;
 
 struct setting_kind {
     const char *name; /* Name of the list in files: "groups". */

@@ -14,7 +14,7 @@
 
 #include <string.h>
 
-#define LISTED_MAX 1000u /* The most entries in each of the two lists below. */
+constexpr unsigned LISTED_MAX = 1000; /* The most entries in each of the two lists below. */
 
 struct search {
     struct pattern_scope scope;

@@ -23,8 +23,8 @@
 #include "store/catalog/placement.h"
 #include "store/catalog/table.h"
 
-#define PLACE   "the number of copies"
-#define DOWN_MS 5000u
+#define PLACE "the number of copies"
+constexpr unsigned DOWN_MS = 5000;
 
 /* --- showing ---------------------------------------------------------------------------------- */
 

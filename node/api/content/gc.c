@@ -24,11 +24,11 @@
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
 
-#define PREVIEW_ROWS  1000u
-#define STATUS_IMAGES 10u
+constexpr unsigned PREVIEW_ROWS = 1000;
+constexpr unsigned STATUS_IMAGES = 10;
 /* See work_max in struct gc_preview_options. */
-#define BACKGROUND_WORK 500000u
-#define LOOP_WORK       10000u
+constexpr unsigned BACKGROUND_WORK = 500000;
+constexpr unsigned LOOP_WORK = 10000;
 
 static json_t *duration_json(uint64_t ms)
 {

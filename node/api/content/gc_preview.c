@@ -24,7 +24,7 @@
 #include <jansson.h>
 
 /* The most grace periods that one request examines, unless its work_max is lower. */
-#define EXAMINED_MAX 100000u
+constexpr unsigned EXAMINED_MAX = 100000;
 
 struct preview {
     struct catalog_txn *txn;

@@ -28,7 +28,7 @@
 #include <stdlib.h>
 
 #define AWAITED_PATH "/internal/v1/awaited"
-#define ANSWER_MAX   (1 + AWAITED_LIST_MAX)
+constexpr size_t ANSWER_MAX = 1 + AWAITED_LIST_MAX;
 
 /* --- one member's answer ---------------------------------------------------------------------- */
 

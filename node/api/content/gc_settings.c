@@ -17,7 +17,7 @@
 #include "store/catalog/table.h"
 
 /* Pushing a large image can take longer between its first blob and its manifest. */
-#define USUAL_MIN_MS (10u * 60 * 1000)
+constexpr unsigned USUAL_MIN_MS = 10 * 60 * 1000;
 
 /* "30d", or "forever", which is 0. ERROR_NOT_FOUND: the member is missing. */
 static enum error read_lifetime(struct api_call *call, const char *place, const char *key,

@@ -29,15 +29,15 @@
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
 
-#define REPOSITORIES_MAX 10000u   /* Examined. */
-#define SCANS_MAX        200000u  /* Scan results examined. */
-#define NAMES_MAX        20u      /* Manifests and tags listed for each repository. */
-#define SEARCHED_MAX     1000000u /* Manifests and references searched for the digest. */
+constexpr unsigned REPOSITORIES_MAX = 10000; /* Examined. */
+constexpr unsigned SCANS_MAX = 200000;       /* Scan results examined. */
+constexpr unsigned NAMES_MAX = 20;           /* Manifests and tags listed for each repository. */
+constexpr unsigned SEARCHED_MAX = 1000000;   /* Manifests and references searched for the digest. */
 
 /* A base layer is in most repositories. After this many bytes of the answer, only one name is
  * listed for each repository, and after that many, no more repositories are listed. */
-#define DETAILED_SIZE_MAX ((size_t)1024 * 1024)
-#define LISTED_SIZE_MAX   ((size_t)6 * 1024 * 1024)
+constexpr size_t DETAILED_SIZE_MAX = 1024 * 1024;
+constexpr size_t LISTED_SIZE_MAX = 6 * 1024 * 1024;
 
 struct why {
     struct catalog_txn *txn;

@@ -32,7 +32,8 @@
 
 static const char place[] = "the lease";
 
-#define NAMING_MAX 500000u /* Manifests and references that the search for a config may read. */
+constexpr unsigned NAMING_MAX =
+    500000; /* Manifests and references that the search for a config may read. */
 
 /* Holders are names that anybody can claim. So the action lease alone, which jobs in clusters have,
  * never takes protection away: it neither shortens a lease nor ends one before its time. */
@@ -73,7 +74,7 @@ static json_t *listed_json(struct catalog_txn *txn, const struct lease *lease)
 }
 
 /* The name of a position is "DIGEST/HOLDER". */
-#define POSITION_MAX (DIGEST_TEXT_MAX + LEASE_HOLDER_MAX)
+constexpr int POSITION_MAX = DIGEST_TEXT_MAX + LEASE_HOLDER_MAX;
 
 /* False: the position is malformed. */
 static bool lease_of(const struct list_position *position, struct lease *out)

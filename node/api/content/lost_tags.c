@@ -22,8 +22,8 @@
 #include "store/catalog/repositories/blob_commands.h"
 #include "store/catalog/table.h"
 
-#define CLAIM_BATCH 256u
-#define TAGS_MAX    10000u /* Listed at most. */
+constexpr unsigned CLAIM_BATCH = 256;
+constexpr unsigned TAGS_MAX = 10000; /* Listed at most. */
 
 /* --- files that the log is wrong about -------------------------------------------------------- */
 

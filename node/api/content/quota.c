@@ -14,8 +14,8 @@
 #include "store/catalog/content/caches.h"
 #include "store/catalog/table.h"
 
-#define PLACE     "the quota"
-#define IMAGE_MIN 1024u /* Bytes; real images are hardly smaller. */
+#define PLACE "the quota"
+constexpr unsigned IMAGE_MIN = 1024; /* Bytes; real images are hardly smaller. */
 
 /* --- showing ---------------------------------------------------------------------------------- */
 

@@ -149,7 +149,7 @@ static void scrub_at_node(struct exchange *exchange)
 
 /* --- one blob -------------------------------------------------------------------------------- */
 
-#define USES_MAX 100 /* Listed at most. */
+constexpr int USES_MAX = 100; /* Listed at most. */
 
 static json_t *uses_json(struct catalog_txn *txn, const struct digest *digest)
 {
@@ -289,9 +289,9 @@ static enum error blob_get(struct api_call *call)
 
 /* --- lost content ----------------------------------------------------------------------------- */
 
-#define LOST_IMAGES_MAX   1000u    /* Listed at most. */
-#define UNREADABLE_MAX    100u     /* Likewise. */
-#define LOST_SEARCHED_MAX 1000000u /* Manifests and references to examine. */
+constexpr unsigned LOST_IMAGES_MAX = 1000;      /* Listed at most. */
+constexpr unsigned UNREADABLE_MAX = 100;        /* Likewise. */
+constexpr unsigned LOST_SEARCHED_MAX = 1000000; /* Manifests and references to examine. */
 
 /* The first of them. */
 static json_t *unreadable_objects_json(struct catalog_txn *txn)

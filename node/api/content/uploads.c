@@ -25,7 +25,7 @@
 #include <stdlib.h>
 
 /* Enough for 10,000 uploads, the limit of a node. */
-#define ANSWER_MAX (8u * 1024 * 1024)
+constexpr unsigned ANSWER_MAX = 8 * 1024 * 1024;
 
 /* The user whose uploads the caller may see and cancel; empty: all users. */
 static struct bytes user_limit(const struct exchange *exchange)

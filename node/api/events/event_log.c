@@ -30,17 +30,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LIMIT_DEFAULT 100u
-#define LIMIT_MAX     1000u
-#define PAGE_WORK     2000u /* See struct event_walk. Pages are read in the background. */
-#define BATCH_WORK    300u  /* A stream reads its batches on the loop. */
-#define BATCH_MAX     ((size_t)64 * 1024 * 1024) /* Far more than that work can yield. */
-#define PATTERNS_MAX  64u
-#define PATTERNS_SIZE 4096u
+constexpr unsigned LIMIT_DEFAULT = 100;
+constexpr unsigned LIMIT_MAX = 1000;
+constexpr unsigned PAGE_WORK = 2000; /* See struct event_walk. Pages are read in the background. */
+constexpr unsigned BATCH_WORK = 300; /* A stream reads its batches on the loop. */
+constexpr size_t BATCH_MAX = 64 * 1024 * 1024; /* Far more than that work can yield. */
+constexpr unsigned PATTERNS_MAX = 64;
+constexpr unsigned PATTERNS_SIZE = 4096;
 /* A stream tells its position after this many events that were not for its reader. */
-#define UNTOLD_MAX 1000u
+constexpr unsigned UNTOLD_MAX = 1000;
 /* A stream ends after this time without a quorum, so that its reader can go to another node. */
-#define ALONE_MS 5000u
+constexpr unsigned ALONE_MS = 5000;
 
 struct patterns {
     uint8_t packed[PATTERNS_SIZE];

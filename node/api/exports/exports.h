@@ -17,8 +17,8 @@ struct transfer_note;
  *                              the file has only these. */
 extern const struct route routes_exports[];
 
-#define EXPORT_IMAGES_MAX 400
-#define EXPORT_PREDICATE  "urn:caisson:export:v1"
+constexpr int EXPORT_IMAGES_MAX = 400;
+#define EXPORT_PREDICATE "urn:caisson:export:v1"
 
 /* Audit records of exports, imports and restores (store/catalog/audit/transfers.h).
  *

@@ -10,8 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define FIELDS_MAX 128
-#define PLACE_MAX  200
+constexpr int FIELDS_MAX = 128;
+constexpr int PLACE_MAX = 200;
 
 /* One walk through a document. */
 struct check {

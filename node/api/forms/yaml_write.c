@@ -7,8 +7,8 @@
 #include <string.h>
 #include <strings.h>
 
-#define INDENT   2u
-#define FLOW_MAX 80u /* Longest list, in bytes, that is written in one line. */
+constexpr unsigned INDENT = 2;
+constexpr unsigned FLOW_MAX = 80; /* Longest list, in bytes, that is written in one line. */
 
 /* --- texts ------------------------------------------------------------------------------------ */
 

@@ -11,8 +11,8 @@
 
 /* The last line of a file of the time zone database (RFC 8536) has the rule for the future. */
 
-#define ZONES    "/usr/share/zoneinfo"
-#define FILE_MAX ((size_t)64 * 1024)
+#define ZONES "/usr/share/zoneinfo"
+constexpr size_t FILE_MAX = 64 * 1024;
 
 static enum error no_zone(const char *name, struct reason *why)
 {

@@ -16,9 +16,9 @@
 
 #include <string.h>
 
-#define SUBJECTS_MAX 64
+constexpr int SUBJECTS_MAX = 64;
 /* The layers of one manifest are limited, because each is compared with all listed ones. */
-#define LAYERS_MAX 1000
+constexpr int LAYERS_MAX = 1000;
 
 /* --- from the catalog ------------------------------------------------------------------------- */
 

@@ -12,7 +12,7 @@
 struct catalog_txn;
 struct digest;
 
-#define ATTACHED_MAX 200 /* Manifests, and attachments in all of them. */
+constexpr int ATTACHED_MAX = 200; /* Manifests, and attachments in all of them. */
 
 struct attached {
     json_t *manifests; /* Those that hold attachments: "manifest", "subject", "platform", ... */

@@ -31,9 +31,10 @@
  * tells. All of them are read and parsed on background threads. .../{attachment}/document finds its
  * layer in the same way. */
 
-#define ITEMS_PAGE_MAX 10000 /* Each page reads the whole document, so exports take large ones. */
+constexpr int ITEMS_PAGE_MAX =
+    10000; /* Each page reads the whole document, so exports take large ones. */
 
-#define GROWTH 2u /* The content, and the payload of an envelope. */
+constexpr unsigned GROWTH = 2; /* The content, and the payload of an envelope. */
 
 struct request {
     struct exchange *exchange;

@@ -35,7 +35,7 @@
  * has its repository and skips it in later ones, so that the name of that repository is enough to
  * continue from. */
 
-#define BOARD_MAX 500
+constexpr int BOARD_MAX = 500;
 
 struct board {
     struct exchange *exchange;

@@ -13,8 +13,8 @@ struct manifest_record;
 struct pullable;
 struct worker;
 
-#define CHART_ARCHIVE_MAX  ((size_t)4 * 1024 * 1024)
-#define CHART_UNPACKED_MAX ((size_t)32 * 1024 * 1024)
+constexpr size_t CHART_ARCHIVE_MAX = 4 * 1024 * 1024;
+constexpr size_t CHART_UNPACKED_MAX = 32 * 1024 * 1024;
 
 /* Finds the archive of a manifest of the repository. ERROR_NOT_FOUND without a sentence: it is not
  * a chart. ERROR_INVALID with a sentence: the archive may not be pulled, or is too large. */

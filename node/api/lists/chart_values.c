@@ -10,8 +10,9 @@
 #include "node/http/handler/pull_rule.h"
 
 /* In bytes. The values of the largest public charts have a few hundred kB. */
-#define VALUES_MAX ((size_t)1024 * 1024)
-#define ANSWER_MAX (6 * VALUES_MAX + 64) /* A control character takes six bytes in JSON. */
+constexpr size_t VALUES_MAX = 1024 * 1024;
+constexpr size_t ANSWER_MAX = 6 * VALUES_MAX +
+                              64; /* A control character takes six bytes in JSON. */
 
 static bool is_needed(struct background_read *read)
 {

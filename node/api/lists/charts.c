@@ -40,15 +40,16 @@
  * annotations that `helm push` adds to the manifest. It has only what the catalog knows: of a
  * remote the cached charts. Helm sorts the versions itself. */
 
-#define VERSIONS_MAX 1000u /* Only this many of a chart's newest versions are listed. */
-#define CHARTS_MAX   20000u
-#define INDEX_MAX    ((size_t)8 * 1024 * 1024)
-#define ANNOTATION   "org.opencontainers.image."
+constexpr unsigned VERSIONS_MAX =
+    1000; /* Only this many of a chart's newest versions are listed. */
+constexpr unsigned CHARTS_MAX = 20000;
+constexpr size_t INDEX_MAX = 8 * 1024 * 1024;
+#define ANNOTATION "org.opencontainers.image."
 
 /* The catalog has no index of charts, and most repositories have none. This cache has a hash of the
  * name and the stamp of such repositories, so that the next index skips those that are unchanged.
  */
-#define CHARTLESS_SLOTS 65536u
+constexpr unsigned CHARTLESS_SLOTS = 65536;
 static _Atomic uint64_t chartless[CHARTLESS_SLOTS];
 
 struct listing {

@@ -17,7 +17,7 @@
 #include <stdlib.h>
 
 /* Each config at a member that hangs takes a timeout. */
-#define PATIENCE_MS 3000u
+constexpr unsigned PATIENCE_MS = 3000;
 
 /* The text of the platform by the config's digest; it is empty if the config names none. */
 static struct cache_kind known = {.limit = 2 * CACHE_MIB, .n_buckets = 4096};

@@ -18,7 +18,7 @@
 /* GET /digests: the images whose digest begins with some digits. Those that the caller may not pull
  * leave no trace in the answer, so they cannot make a prefix ambiguous. */
 
-#define MATCHES_MAX 20u
+constexpr unsigned MATCHES_MAX = 20;
 
 struct matching {
     struct catalog_txn *txn;

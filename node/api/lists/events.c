@@ -23,8 +23,8 @@
  * objects: the client requests its current view again, so that rights are checked there, and a lost
  * event does no harm. */
 
-#define EVENT_MS   1000
-#define EVENT_SIZE 1000u
+constexpr int EVENT_MS = 1000;
+constexpr unsigned EVENT_SIZE = 1000;
 
 enum about {
     ABOUT_PROMOTIONS,

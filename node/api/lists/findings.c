@@ -43,13 +43,14 @@
 
 #include <stdlib.h>
 
-#define ANSWER_MS 5000u /* An answer begins no further image after this time. */
+constexpr unsigned ANSWER_MS = 5000; /* An answer begins no further image after this time. */
 /* The work on the releases that fix one image, as in promotion/scans/image_scan.h. */
-#define FIX_SEARCH_COST_MAX ((size_t)16 * 1024 * 1024)
-#define REPOSITORIES_MAX    200u /* The most repositories that are examined for one image. */
+constexpr size_t FIX_SEARCH_COST_MAX = 16 * 1024 * 1024;
+constexpr unsigned REPOSITORIES_MAX =
+    200; /* The most repositories that are examined for one image. */
 /* The most findings for one image, in all its repositories together. They are listed in one step
  * and on one page. */
-#define FINDINGS_MAX 10000u
+constexpr unsigned FINDINGS_MAX = 10000;
 
 /* One step of a search. */
 struct listing {

@@ -20,9 +20,9 @@
 #include <stdlib.h>
 
 /* Limits for one repository. */
-#define RELEASES_MAX 20u
-#define TAGS_MAX     100u
-#define TAG_COST     256u
+constexpr unsigned RELEASES_MAX = 20;
+constexpr unsigned TAGS_MAX = 100;
+constexpr unsigned TAG_COST = 256;
 
 struct fix_search {
     struct fix_search_image image;

@@ -166,7 +166,8 @@ static json_t *take_document(struct request *request)
     return document;
 }
 
-#define TREE_PER_BYTE 16 /* Roughly, for the findings and the answer that was made of them. */
+constexpr int TREE_PER_BYTE =
+    16; /* Roughly, for the findings and the answer that was made of them. */
 
 /* This runs in the background, because an image can have tens of thousands of findings. */
 static void add_vulnerabilities(struct exchange *exchange)

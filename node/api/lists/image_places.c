@@ -15,8 +15,8 @@
 
 #include <stdlib.h>
 
-#define USERS_MAX  200u /* Repositories that are examined for one image. */
-#define STAGED_MAX 64u  /* Repositories whose releases are read for one list. */
+constexpr unsigned USERS_MAX = 200; /* Repositories that are examined for one image. */
+constexpr unsigned STAGED_MAX = 64; /* Repositories whose releases are read for one list. */
 
 /* A repository of a stage. */
 struct staged {

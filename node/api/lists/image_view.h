@@ -11,8 +11,8 @@
 
 struct catalog_txn;
 
-#define IMAGE_CONFIG_MAX        ((size_t)4 * 1024 * 1024)
-#define IMAGE_CONFIG_VALUES_MAX 100000
+constexpr size_t IMAGE_CONFIG_MAX = 4 * 1024 * 1024;
+constexpr int IMAGE_CONFIG_VALUES_MAX = 100000;
 
 struct image_view {
     json_t *document;     /* The schema Image of docs/openapi.yaml. */

@@ -20,7 +20,7 @@
 /* GET /images: the images of a repository, with a tag or without, by digest. The platforms of an
  * index and attachments count as images only if they have a tag of their own. */
 
-#define EXAMINED_MAX 5000u /* Manifests, for one answer. */
+constexpr unsigned EXAMINED_MAX = 5000; /* Manifests, for one answer. */
 
 /* NULL: the manifest only belongs to another one. */
 static json_t *image_json(struct catalog_txn *txn, struct bytes repository,

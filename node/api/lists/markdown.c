@@ -10,8 +10,8 @@
 
 #define REPLACEMENT "\xef\xbf\xbd"
 /* A reference repeats its address wherever it is used, so addresses have a limit together. */
-#define ADDRESSES_MAX MARKDOWN_TEXT_MAX
-#define GROWN_MAX     (4 * MARKDOWN_TEXT_MAX) /* A byte may become a REPLACEMENT. */
+constexpr size_t ADDRESSES_MAX = MARKDOWN_TEXT_MAX;
+constexpr size_t GROWN_MAX = 4 * MARKDOWN_TEXT_MAX; /* A byte may become a REPLACEMENT. */
 
 struct builder {
     json_t *open[MARKDOWN_DEPTH_MAX + 1]; /* The children of each open element; borrowed. */

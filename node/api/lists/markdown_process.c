@@ -29,10 +29,10 @@
  * status, because that is lost if the node is process 1 of a container, which ignores SIGCHLD. */
 
 #define CHILD_OPTION "--parse-markdown-for-node"
-#define READY        'R'
-#define INPUT_MAX    (MARKDOWN_TEXT_MAX + 1) /* One more byte shows that the text is cut. */
-#define OUTPUT_MAX   (32 * MARKDOWN_TEXT_MAX)
-#define PATIENCE_S   10 /* Elapsed time, which matters only if the child gets no CPU time. */
+constexpr char READY = 'R';
+constexpr size_t INPUT_MAX = MARKDOWN_TEXT_MAX + 1; /* One more byte shows that the text is cut. */
+constexpr size_t OUTPUT_MAX = 32 * MARKDOWN_TEXT_MAX;
+constexpr int PATIENCE_S = 10; /* Elapsed time, which matters only if the child gets no CPU time. */
 
 #ifdef __aarch64__
 #define ARCHITECTURE AUDIT_ARCH_AARCH64

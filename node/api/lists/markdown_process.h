@@ -10,8 +10,8 @@
  * interrupted and some texts take it seconds (docs/decisions/0073-background-work.md). The child
  * has limits on CPU time and memory, and can open neither files nor connections. */
 
-#define MARKDOWN_CPU_S  1u
-#define MARKDOWN_MEMORY ((size_t)16 * 1024 * 1024)
+constexpr unsigned MARKDOWN_CPU_S = 1;
+constexpr size_t MARKDOWN_MEMORY = 16 * 1024 * 1024;
 
 /* Like markdown_json(text, false), but it blocks until the child has ended. *out is always set, and
  * the caller owns it. After an error, it has the text as plain text, and why has a sentence.

@@ -22,7 +22,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define OPEN_MAX 2000u /* Number of promotions; older ones are ignored. */
+constexpr unsigned OPEN_MAX = 2000; /* Number of promotions; older ones are ignored. */
 
 struct one {
     struct promotion promotion;

@@ -13,8 +13,8 @@
 struct api_call;
 struct newest_place;
 
-#define PAGE_DEFAULT 100
-#define PAGE_MAX     1000
+constexpr int PAGE_DEFAULT = 100;
+constexpr int PAGE_MAX = 1000;
 
 struct page {
     struct bytes q, last; /* Empty: not given. */

@@ -30,12 +30,12 @@
  * push without it does not hide it; otherwise the newest image's description. If the newest image
  * is a Helm chart without such an attachment, the README that is packed in it comes first. */
 
-#define IMAGES_MAX   100u  /* The newest tags, whose images are asked. */
-#define EXAMINED_MAX 5000u /* Tags and referrers. */
+constexpr unsigned IMAGES_MAX = 100;    /* The newest tags, whose images are asked. */
+constexpr unsigned EXAMINED_MAX = 5000; /* Tags and referrers. */
 
 /* Decoding may remove bytes, so a description keeps a few more than can be shown. */
-#define DESCRIPTION_MAX (MARKDOWN_TEXT_MAX + 1024)
-#define GROWTH          2u /* The parser has its own limit, and the cached result is small. */
+constexpr size_t DESCRIPTION_MAX = MARKDOWN_TEXT_MAX + 1024;
+constexpr unsigned GROWTH = 2; /* The parser has its own limit, and the cached result is small. */
 
 /* From worst to best. */
 enum format { FORMAT_NONE, FORMAT_PLAIN, FORMAT_MARKDOWN };

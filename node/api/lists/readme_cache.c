@@ -10,7 +10,8 @@
 
 #include <string.h>
 
-#define RESULT_MAX README_CACHE_BYTES /* The limits of markdown.h keep a result far smaller. */
+constexpr size_t RESULT_MAX =
+    README_CACHE_BYTES; /* The limits of markdown.h keep a result far smaller. */
 
 struct cached {
     struct reason chart_problem;

@@ -9,8 +9,8 @@
  * threads share them. A result depends only on the content, so it never becomes outdated. The cache
  * knows nothing of permissions or deletions, which the caller must check first. */
 
-#define README_FILE_MAX    ((size_t)1024 * 1024)
-#define README_CACHE_BYTES ((size_t)4 * 1024 * 1024)
+constexpr size_t README_FILE_MAX = 1024 * 1024;
+constexpr size_t README_CACHE_BYTES = 4 * 1024 * 1024;
 
 enum readme_kind { README_PLAIN, README_MARKDOWN, README_CHART };
 

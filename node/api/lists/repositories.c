@@ -34,9 +34,9 @@
  * catalog has them by name and by their newest tag. Folders and other orders take a few numbers of
  * every repository; the details are read only for one page. */
 
-#define DESCRIPTION_MAX 200u /* Bytes. */
+constexpr unsigned DESCRIPTION_MAX = 200; /* Bytes. */
 /* The entries of a page share this many bytes of annotations evenly. */
-#define ANNOTATIONS_READ_MAX ((size_t)2 * 1024 * 1024)
+constexpr size_t ANNOTATIONS_READ_MAX = 2 * 1024 * 1024;
 
 /* By enum repository_column. */
 static const char *const orders[] = {"name", "newest", "size", "tags", "pulls", "pulled", NULL};

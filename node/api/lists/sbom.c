@@ -11,7 +11,7 @@
 #include "promotion/record/image_walk.h"
 #include "store/catalog/scans/scans.h"
 
-#define CHOICES_MAX 300 /* Bytes of names in a message. */
+constexpr int CHOICES_MAX = 300; /* Bytes of names in a message. */
 
 /* The search for the one platform, and then for the one scanner, that a request means. */
 struct choice {

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TRIGRAM_BITS 13u
+constexpr unsigned TRIGRAM_BITS = 13;
 
 /* The value for a blob. */
 struct words {

@@ -11,8 +11,8 @@
  * JSON: no spaces, escapes or bytes beyond ASCII, and only small natural numbers. Any other text,
  * whether it is valid or not, is left to jansson. */
 
-#define DEPTH_MAX  8u
-#define DIGITS_MAX 9u
+constexpr unsigned DEPTH_MAX = 8;
+constexpr unsigned DIGITS_MAX = 9;
 
 struct input {
     const char *at, *end;

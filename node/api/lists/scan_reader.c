@@ -29,18 +29,18 @@
 /* Parsed findings take several times the size of their blob. All readers of a node together keep
  * KEPT_MAX bytes of them without a claim. One that needs more waits for a claim of its own, and
  * holds it until it forgets its answers. */
-#define KEPT_MAX    ((size_t)24 * 1024 * 1024)
-#define CLAIMED_MAX ((size_t)288 * 1024 * 1024)
+constexpr size_t KEPT_MAX = 24 * 1024 * 1024;
+constexpr size_t CLAIMED_MAX = 288 * 1024 * 1024;
 /* Each blob of a member that hangs takes a timeout. After this time, a request loads no more. */
-#define PATIENCE_MS 20000u
-#define KEY_MAX     (DIGEST_TEXT_MAX + 2 * SCAN_QUERY_MAX + 16)
+constexpr unsigned PATIENCE_MS = 20000;
+constexpr unsigned KEY_MAX = DIGEST_TEXT_MAX + 2 * SCAN_QUERY_MAX + 16;
 /* Blobs that are read ahead are parsed in the view, which may run on the loop, so they must be
  * small. In bytes. */
-#define AHEAD_BLOB_MAX ((size_t)64 * 1024)
-#define AHEAD_MAX      ((size_t)1024 * 1024)
-#define AHEAD_FINDINGS 1000u /* A result with more is not expected to be that small. */
-#define AHEAD_MS       50u   /* After this time, the others are left out: a member may hang. */
-#define AHEAD_LANES    2u    /* Concurrent reads. */
+constexpr size_t AHEAD_BLOB_MAX = 64 * 1024;
+constexpr size_t AHEAD_MAX = 1024 * 1024;
+constexpr unsigned AHEAD_FINDINGS = 1000; /* A result with more is not expected to be that small. */
+constexpr unsigned AHEAD_MS = 50; /* After this time, the others are left out: a member may hang. */
+constexpr unsigned AHEAD_LANES = 2; /* Concurrent reads. */
 
 enum part { PART_ALL, PART_MATCHES, PART_INSTALLED };
 

@@ -29,12 +29,13 @@
 
 /* GET /search: looks up a text as each kind of name that it could be. */
 
-#define N_DEFAULT    20
-#define N_MAX        100
-#define TEXT_MIN     2u
-#define TEXT_MAX     300u
-#define EXAMINED_MAX 200u /* Images and their repositories, for one digest or commit. */
-#define PARTS_MAX    50u  /* Platforms of one image, to find its commit. */
+constexpr int N_DEFAULT = 20;
+constexpr int N_MAX = 100;
+constexpr unsigned TEXT_MIN = 2;
+constexpr unsigned TEXT_MAX = 300;
+constexpr unsigned EXAMINED_MAX =
+    200;                           /* Images and their repositories, for one digest or commit. */
+constexpr unsigned PARTS_MAX = 50; /* Platforms of one image, to find its commit. */
 
 struct found {
     json_t *list;

@@ -30,8 +30,8 @@
 
 #include <stdio.h>
 
-#define PATIENCE_MS 10000u /* After this time, a request compares no more scans. */
-#define ROWS_AHEAD  32u    /* For which findings are loaded together. */
+constexpr unsigned PATIENCE_MS = 10000; /* After this time, a request compares no more scans. */
+constexpr unsigned ROWS_AHEAD = 32;     /* For which findings are loaded together. */
 
 /* One step of a request. */
 struct step {

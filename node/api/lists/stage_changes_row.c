@@ -17,7 +17,7 @@
 
 /* The JSON of a row, except for its scans. promotion/releases/difference.h decides its content. */
 
-#define NOTE_MAX         ((size_t)256 * 1024) /* Bytes. */
+constexpr size_t NOTE_MAX = 256 * 1024; /* Bytes. */
 #define DROPPED_IS_FIXED ": vulnerabilities that only a dropped platform had are counted as fixed"
 
 /* --- versions --------------------------------------------------------------------------------- */

@@ -26,10 +26,11 @@
  * unless the old image has it in the same package, and at least as severe. A vulnerability is fixed
  * if no package has it anymore. Each id is counted once, with its worst severity. */
 
-#define LISTED_MAX    1000u  /* The most added findings that are listed, and the most fixed ones. */
-#define COUNTED_MAX   20000u /* Findings of both images that compare_blobs() takes. */
-#define BLOBS_MAX     16u    /* The same for the results of one image. */
-#define KEY_TEXT_MAX  ((size_t)1024 * 1024)
+constexpr unsigned LISTED_MAX =
+    1000; /* The most added findings that are listed, and the most fixed ones. */
+constexpr unsigned COUNTED_MAX = 20000; /* Findings of both images that compare_blobs() takes. */
+constexpr unsigned BLOBS_MAX = 16;      /* The same for the results of one image. */
+constexpr size_t KEY_TEXT_MAX = 1024 * 1024;
 #define NOT_CONFIRMED "the new image was not scanned by the same scanner with a database as recent"
 
 struct tally {

@@ -30,9 +30,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define STEP_NS     2000000u /* On a loop, a step begins no further image after this time. */
-#define AHEAD_MAX   32u      /* Repositories. */
-#define COUNTED_MAX 10000u   /* Tags of one repository, for the images that are not checked. */
+constexpr unsigned STEP_NS =
+    2000000;                       /* On a loop, a step begins no further image after this time. */
+constexpr unsigned AHEAD_MAX = 32; /* Repositories. */
+constexpr unsigned COUNTED_MAX =
+    10000; /* Tags of one repository, for the images that are not checked. */
 
 struct walking {
     struct stage_walk *walk;

@@ -17,8 +17,8 @@
 
 #include <stdlib.h>
 
-#define FINDINGS_LISTED 1000u
-#define VALUE_MAX       ((size_t)4 * 1024 * 1024) /* In bytes, of a value in the cache. */
+constexpr unsigned FINDINGS_LISTED = 1000;
+constexpr size_t VALUE_MAX = 4 * 1024 * 1024; /* In bytes, of a value in the cache. */
 
 struct reading {
     const struct image_question *question;

@@ -25,8 +25,8 @@
 
 /* GET /environments/{stage}/images: the current images of a stage, with their state. */
 
-#define ANSWER_MS     5000u /* A page ends with the first image after this time. */
-#define PAGE_SIZE_MAX ((size_t)2 * 1024 * 1024) /* Or with the one that exceeds these bytes. */
+constexpr unsigned ANSWER_MS = 5000; /* A page ends with the first image after this time. */
+constexpr size_t PAGE_SIZE_MAX = 2 * 1024 * 1024; /* Or with the one that exceeds these bytes. */
 
 /* --- one image -------------------------------------------------------------------------------- */
 

@@ -25,13 +25,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define TICK_MS 1000u
+constexpr unsigned TICK_MS = 1000;
 /* Time alone changes the result, as when an exception expires. */
-#define REPEAT_MS (60u * 1000)
+constexpr unsigned REPEAT_MS = 60 * 1000;
 /* After a change, the next survey waits for this multiple of the time that the last one took. */
-#define REST_FACTOR 100u
-#define STALE_MS    (5u * 60 * 1000)  /* An older result is not reported. */
-#define WANTED_MS   (60u * 60 * 1000) /* Surveys continue for this long after a scrape. */
+constexpr unsigned REST_FACTOR = 100;
+constexpr unsigned STALE_MS = 5 * 60 * 1000;   /* An older result is not reported. */
+constexpr unsigned WANTED_MS = 60 * 60 * 1000; /* Surveys continue for this long after a scrape. */
 
 struct row {
     char pipeline[PIPELINE_NAME_MAX + 1], stage[PIPELINE_NAME_MAX + 1]; /* They need no escapes. */

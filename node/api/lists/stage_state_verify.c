@@ -26,13 +26,14 @@
  * when a pipeline or the content changes, and every REPEAT_MS. It needs no stored position: a new
  * leader finds in the catalog what is still due. */
 
-#define TICK_MS   1000u
-#define STEP_MS   5u  /* The pause after a step that found nothing. */
-#define PIECE_MS  50u /* The pause after a verification, which writes one log entry. */
-#define REPEAT_MS ((uint64_t)15 * 60 * 1000)
-#define RETRY_MS  2000u /* After a failure. It doubles up to REPEAT_MS while failures continue. */
+constexpr unsigned TICK_MS = 1000;
+constexpr unsigned STEP_MS = 5;   /* The pause after a step that found nothing. */
+constexpr unsigned PIECE_MS = 50; /* The pause after a verification, which writes one log entry. */
+constexpr uint64_t REPEAT_MS = 15 * 60 * 1000;
+constexpr unsigned RETRY_MS =
+    2000; /* After a failure. It doubles up to REPEAT_MS while failures continue. */
 /* After a change of content, a pass waits for this multiple of the last one's processing time. */
-#define REST_FACTOR 100u
+constexpr unsigned REST_FACTOR = 100;
 
 struct stage_verifier {
     struct periodic job;

@@ -23,9 +23,9 @@
 #include "store/catalog/stamps.h"
 
 /* Limits of the search for one list entry. */
-#define ATTACHED_MAX 1000u /* Newer tags to skip, all of attachments. */
-#define LEASES_MAX   50u
-#define USERS_MAX    200u /* Repositories that have the image. */
+constexpr unsigned ATTACHED_MAX = 1000; /* Newer tags to skip, all of attachments. */
+constexpr unsigned LEASES_MAX = 50;
+constexpr unsigned USERS_MAX = 200; /* Repositories that have the image. */
 
 /* --- the newest ------------------------------------------------------------------------------- */
 

@@ -30,13 +30,13 @@
 /* GET /repositories/{name}/tags: each tag with the details for a table. With ?group=image, an image
  * is listed only once, at the first of its tags that matches, and names its other tags. */
 
-#define ALSO_MAX 20
+constexpr int ALSO_MAX = 20;
 /* Tags of other types, or of images that are listed already, that one answer may skip. */
-#define PASSED_MAX 5000u
+constexpr unsigned PASSED_MAX = 5000;
 /* A page ends early when it has read this much of scan reports. */
-#define SCAN_COST_MAX ((size_t)16 * 1024 * 1024)
+constexpr size_t SCAN_COST_MAX = 16 * 1024 * 1024;
 /* The most tags that one image names. A page ends early when its images have named as many. */
-#define GROUPED_MAX 1000u
+constexpr unsigned GROUPED_MAX = 1000;
 
 enum order { BY_TIME, BY_NAME, BY_VERSION };
 static const char *const orders[] = {"newest", "name", "version", NULL};

@@ -23,8 +23,8 @@
  *
  *   dev/web                                          continue after this one
  *   PART,DIGEST,ALONE,TOGETHER,PUSHED,PULLED,dev/web  continue within it */
-#define EXAMINED_MAX 20000u
-#define NUMBERS      5u
+constexpr unsigned EXAMINED_MAX = 20000;
+constexpr unsigned NUMBERS = 5;
 
 struct listing {
     struct catalog_txn *txn;

@@ -24,7 +24,7 @@
  * repository's stamp, so a reader with another stamp sorts again and replaces it. */
 
 /* This is enough for about two million tags. Longer lists are not stored. */
-#define KEPT_BYTES (32 * CACHE_MIB)
+constexpr size_t KEPT_BYTES = 32 * CACHE_MIB;
 
 static struct cache_kind lists = {
     .limit = KEPT_BYTES + CACHE_MIB, .reserve = CACHE_MIB, .n_buckets = 1024};

@@ -18,7 +18,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define RECEIPTS_MAX 100 /* Examined for one image, since each signature must be checked. */
+constexpr int RECEIPTS_MAX =
+    100; /* Examined for one image, since each signature must be checked. */
 
 /* The prefix of all names there: "team/" if the remote is "https://host/team". */
 static bool read_prefix(struct catalog_txn *txn, struct bytes remote, char *out, size_t size)

@@ -12,8 +12,8 @@
 #include "store/catalog/remotes/remote_settings.h"
 #include "store/catalog/remotes/remotes.h"
 
-#define PLACE     "the mirror"
-#define FOLLOW_MS 60000 /* Interval between checks of a followed cluster. */
+#define PLACE "the mirror"
+constexpr int FOLLOW_MS = 60000; /* Interval between checks of a followed cluster. */
 
 /* --- the remote ------------------------------------------------------------------------------- */
 

@@ -32,13 +32,13 @@
 
 /* The audit trail (store/catalog/audit/trail.h), filtered, in either order. */
 
-#define LIST_DEFAULT 100
-#define LIST_MAX     1000
+constexpr int LIST_DEFAULT = 100;
+constexpr int LIST_MAX = 1000;
 /* An answer ends after the record that makes it longer than this. */
-#define LIST_SIZE (4u * 1024 * 1024)
+constexpr unsigned LIST_SIZE = 4 * 1024 * 1024;
 /* Records to examine for one answer if most of them may be left out: in lists with the newest
  * first, and for one person. */
-#define EXAMINED_MAX 5000u
+constexpr unsigned EXAMINED_MAX = 5000;
 
 enum filter { PIPELINE, PROMOTION, KIND, ACTION, ACTOR, FROM, OBJECT, FILTERS };
 

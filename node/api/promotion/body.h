@@ -37,7 +37,7 @@ struct promotion_body {
     struct buffer answers;
 };
 
-#define PROMOTION_WAIT_MAX_MS 60000
+constexpr int PROMOTION_WAIT_MAX_MS = 60000;
 
 /* ERROR_INVALID with a sentence that names the place; ERROR_TOO_LARGE. Release *out in any case. */
 enum error promotion_body_parse(struct bytes json, struct promotion_body *out, struct reason *why);

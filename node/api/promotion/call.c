@@ -38,10 +38,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define COMMITS_MAX  5     /* Commits are repeated if the plan has changed. */
-#define LAYERS_MS    10000 /* How long a change waits for layers, unless it has a wait. */
-#define CHECK_MS     500   /* A check of the files gets at least this long. */
-#define VERIFIES_MAX 3     /* More evidence may arrive during a verification. */
+constexpr int COMMITS_MAX = 5;   /* Commits are repeated if the plan has changed. */
+constexpr int LAYERS_MS = 10000; /* How long a change waits for layers, unless it has a wait. */
+constexpr int CHECK_MS = 500;    /* A check of the files gets at least this long. */
+constexpr int VERIFIES_MAX = 3;  /* More evidence may arrive during a verification. */
 
 /* --- life ------------------------------------------------------------------------------------ */
 

@@ -33,8 +33,8 @@
 
 /* Candidates: images that move through a pipeline together, and the progress of each. */
 
-#define LIST_DEFAULT 100
-#define LIST_MAX     1000
+constexpr int LIST_DEFAULT = 100;
+constexpr int LIST_MAX = 1000;
 
 /* May the caller see one of the candidate's images, in the first stage? */
 static bool is_visible(const struct access_view *access, const struct candidate *candidate)

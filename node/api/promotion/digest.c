@@ -38,13 +38,13 @@
  */
 
 /* Limits of the search for one answer. Evidence takes longest, since each pipeline is parsed. */
-#define REPOSITORIES_MAX    10000
-#define EVIDENCE_MAX        100 /* Repositories. */
-#define RELEASES_LISTED_MAX 100
-#define ORIGINS_MAX         100
-#define LEASES_MAX          1000
-#define INTERVALS_MAX       10000
-#define SEARCHED_MAX        1000000u
+constexpr int REPOSITORIES_MAX = 10000;
+constexpr int EVIDENCE_MAX = 100; /* Repositories. */
+constexpr int RELEASES_LISTED_MAX = 100;
+constexpr int ORIGINS_MAX = 100;
+constexpr int LEASES_MAX = 1000;
+constexpr int INTERVALS_MAX = 10000;
+constexpr unsigned SEARCHED_MAX = 1000000;
 
 struct about {
     struct exchange *exchange;

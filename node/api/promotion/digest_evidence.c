@@ -24,7 +24,7 @@
 
 /* The work on the images of an index for one answer: each manifest that is visited counts as one,
  * and so does each finding. */
-#define PLATFORM_WORK_MAX 2000
+constexpr int PLATFORM_WORK_MAX = 2000;
 
 /* Several repositories of a pipeline may have the image with the same evidence. */
 static void add(json_t *list, json_t *entry_taken)

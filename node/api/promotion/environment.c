@@ -153,7 +153,7 @@ static json_t *tag_json(struct catalog_txn *txn, const struct tags_view *in,
 }
 
 /* The cost (struct image_scan) after which a page looks up no more scans. */
-#define SCAN_COST_MAX ((size_t)8 * 1024 * 1024)
+constexpr size_t SCAN_COST_MAX = 8 * 1024 * 1024;
 
 /* Without blobs, reports are not merged, so a count is the highest one of any report. */
 static const json_t *skip_findings(struct scan_source *, const struct digest *)

@@ -19,7 +19,7 @@
 
 #include <stdlib.h>
 
-#define WAIT_LEAST_MS 15000u /* Enough for most images; proxies wait longer. */
+constexpr unsigned WAIT_LEAST_MS = 15000; /* Enough for most images; proxies wait longer. */
 
 /* Gets the images of a call's items, one after the other. It owns itself, since it outlives a call
  * whose client was answered with 503 FETCHING, and holds the exchange, so that a stopping node

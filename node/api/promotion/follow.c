@@ -21,7 +21,7 @@
  * the result of a GET would change. Ends when the promotion is closed or the caller may no longer
  * see it. */
 
-#define EVENT_MAX ((size_t)4 << 20)
+constexpr size_t EVENT_MAX = 4 << 20;
 
 /* The exchange's data. */
 struct follower {

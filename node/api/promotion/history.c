@@ -25,8 +25,8 @@
 
 /* GET /environments/{stage}/history: the revisions of a stage, newest first. */
 
-#define HISTORY_DEFAULT 50
-#define HISTORY_MAX     500
+constexpr int HISTORY_DEFAULT = 50;
+constexpr int HISTORY_MAX = 500;
 
 /* The approvals or overrides that apply to the committed plan. */
 static json_t *of_the_plan(const json_t *list)

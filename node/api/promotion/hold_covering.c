@@ -17,7 +17,7 @@
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/glob_pairs.h"
 
-#define REPOSITORIES_MAX 1000u /* In which one request examines an image. */
+constexpr unsigned REPOSITORIES_MAX = 1000; /* In which one request examines an image. */
 
 static void add_hold(json_t *list, const struct hold *hold)
 {

@@ -21,10 +21,10 @@
 #include "store/catalog/content/read_only.h"
 #include "store/catalog/table.h"
 
-#define LIST_MAX 1000u
+constexpr unsigned LIST_MAX = 1000;
 /* Limits of one page: the promotions that are evaluated, and the bytes of those that are listed. */
-#define EXAMINED_MAX  100u
-#define PAGE_SIZE_MAX ((size_t)1024 * 1024)
+constexpr unsigned EXAMINED_MAX = 100;
+constexpr size_t PAGE_SIZE_MAX = 1024 * 1024;
 
 /* The state after some holds are lifted. */
 struct lifting {

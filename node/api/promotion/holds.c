@@ -186,7 +186,7 @@ static enum error freeze_post(struct api_call *call)
     return error;
 }
 
-#define PATTERNS_MAX 20u /* The most patterns in one request for a quarantine. */
+constexpr unsigned PATTERNS_MAX = 20; /* The most patterns in one request for a quarantine. */
 
 /* A hold has one pattern, so a team's quarantine without a scope becomes one hold for each of the
  * team's patterns that has the content. */
@@ -266,7 +266,7 @@ static enum error hold_delete(struct api_call *call)
     return OK;
 }
 
-#define PLATFORMS_SHOWN 256u /* For one hold. */
+constexpr unsigned PLATFORMS_SHOWN = 256; /* For one hold. */
 
 /* NULL: the caller may not lift it, and may read neither its digest nor one of its platforms. */
 static json_t *quarantine_json(struct api_call *call, const struct hold *hold)

@@ -24,16 +24,16 @@
 
 /* GET /promotions: those that the caller may see, filtered, in either order. */
 
-#define LIST_DEFAULT 100
-#define LIST_MAX     1000
+constexpr int LIST_DEFAULT = 100;
+constexpr int LIST_MAX = 1000;
 /* Promotions to examine for one answer, since only a few of many thousand may match. Lists for
  * earlier clients have no such limit: they could not continue. */
-#define EXAMINED_MAX 5000u
+constexpr unsigned EXAMINED_MAX = 5000;
 /* An id begins with the time at which a node proposed the promotion. The record's time is that of
  * its log entry, which is later by the delay of the proposal and by the error of that node's clock.
  */
-#define ID_EARLIER_MAX_MS ((uint64_t)10 * 60 * 1000)
-#define ID_TIME_DIGITS    10
+constexpr uint64_t ID_EARLIER_MAX_MS = 10 * 60 * 1000;
+constexpr int ID_TIME_DIGITS = 10;
 
 struct listing {
     struct exchange *exchange;

@@ -23,9 +23,9 @@
  * that a deployment gets all images of one revision. It has one image for each repository
  * (promotion/releases/lockfile.h). */
 
-#define N_MAX         10000 /* For ?n=. Without it, no image may be left out. */
-#define REGISTRY_MAX  255
-#define LOCK_SIZE_MAX ((size_t)16 << 20)
+constexpr int N_MAX = 10000; /* For ?n=. Without it, no image may be left out. */
+constexpr int REGISTRY_MAX = 255;
+constexpr size_t LOCK_SIZE_MAX = 16 << 20;
 
 enum lock_format { LOCK_JSON, LOCK_ENV, LOCK_KUSTOMIZE, LOCK_HELM };
 

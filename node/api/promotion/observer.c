@@ -25,10 +25,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TICK_MS    50  /* How often the list of changes is read. */
-#define SPACING_MS 200 /* Constant changes wake the observers of a promotion no more often. */
+constexpr int TICK_MS = 50; /* How often the list of changes is read. */
+constexpr int SPACING_MS =
+    200; /* Constant changes wake the observers of a promotion no more often. */
 /* Some results change with time alone, such as the start of a freeze or the end of a login. */
-#define PERIOD_MS 10000
+constexpr int PERIOD_MS = 10000;
 
 /* An observation, and what only this file needs of it. */
 struct shared {

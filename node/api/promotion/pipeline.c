@@ -99,8 +99,8 @@ enum error pipeline_get(struct api_call *call)
 
 /* --- GET /pipelines/{pipeline}/revisions ------------------------------------------------------ */
 
-#define REVISIONS_DEFAULT 50
-#define REVISIONS_MAX     500
+constexpr int REVISIONS_DEFAULT = 50;
+constexpr int REVISIONS_MAX = 500;
 
 enum error pipeline_list_revisions(struct api_call *call)
 {

@@ -27,7 +27,7 @@
 
 #define PREDICATE_TYPE "urn:caisson:promotion:v1"
 /* Bytes of scan evidence. Clusters that follow this one take receipts up to RECEIPT_SIZE_MAX. */
-#define SCANS_MAX ((size_t)96 * 1024)
+constexpr size_t SCANS_MAX = 96 * 1024;
 
 static json_t *subject_of(struct bytes name, const struct digest *digest)
 {

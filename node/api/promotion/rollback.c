@@ -182,7 +182,7 @@ void rollback_describe_move(const struct tags_view *in, const struct tag_interva
 
 /* --- tags that remain ------------------------------------------------------------------------- */
 
-#define NAMED_MAX 10u /* Tags of each kind. */
+constexpr unsigned NAMED_MAX = 10; /* Tags of each kind. */
 
 struct sample {
     json_int_t count;

@@ -21,9 +21,9 @@
 
 #include <stdlib.h>
 
-#define SEES_SOURCE (ACTION_PULL | ACTION_PROMOTE)
-#define SEES_TARGET (ACTION_PULL | ACTION_PROMOTE | ACTION_APPROVE)
-#define NOT_SHOWN   "the details require permission to see all images of this promotion"
+constexpr int SEES_SOURCE = ACTION_PULL | ACTION_PROMOTE;
+constexpr int SEES_TARGET = ACTION_PULL | ACTION_PROMOTE | ACTION_APPROVE;
+#define NOT_SHOWN "the details require permission to see all images of this promotion"
 
 /* --- images ----------------------------------------------------------------------------------- */
 

@@ -30,11 +30,11 @@
 #include "store/catalog/stamps.h"
 
 /* A page ends after this much work, which is counted in bytes of JSON. */
-#define PAGE_WORK   ((size_t)256 * 1024)
-#define HIDDEN_WORK 256u /* For each image of a release that is left out. */
-#define PRUNE_WORK  32u
+constexpr size_t PAGE_WORK = 256 * 1024;
+constexpr unsigned HIDDEN_WORK = 256; /* For each image of a release that is left out. */
+constexpr unsigned PRUNE_WORK = 32;
 
-#define CURSOR_MAX    4096u
+constexpr unsigned CURSOR_MAX = 4096;
 #define CURSOR_DOMAIN "caisson stage report cursor\n"
 
 /* A position is what one page passes on to the next:

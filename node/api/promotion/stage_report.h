@@ -76,7 +76,7 @@ void stage_report_add_periods(struct catalog_txn *txn, struct bytes pipeline,
 /* The reason of an entry of "unguarded", as a static text. */
 const char *stage_report_describe_period(const json_t *period);
 
-#define STAGE_REPORT_HTML_MAX ((size_t)32 << 20) /* Bytes for one page. */
+constexpr size_t STAGE_REPORT_HTML_MAX = 32 << 20; /* Bytes for one page. */
 
 /* Append the HTML for the predicate of one page. The texts of all pages, in order, are one
  * self-contained document. key: the public key that signed the page. */

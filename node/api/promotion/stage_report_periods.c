@@ -20,11 +20,11 @@
 #include <string.h>
 
 /* Every page and every cursor has the list, so it is short. */
-#define PERIODS_MAX 8u
+constexpr unsigned PERIODS_MAX = 8;
 /* These limit the time of one request. */
-#define PARSED_MAX       ((size_t)4 << 20) /* Bytes of pipeline documents. */
-#define RECORDS_MAX      50000u            /* Revisions, audit records and repositories. */
-#define REPOSITORIES_MAX 20000u
+constexpr size_t PARSED_MAX = 4 << 20;  /* Bytes of pipeline documents. */
+constexpr unsigned RECORDS_MAX = 50000; /* Revisions, audit records and repositories. */
+constexpr unsigned REPOSITORIES_MAX = 20000;
 
 /* The walk goes from the newest revision of the pipeline back to the start of the report. */
 struct walk {

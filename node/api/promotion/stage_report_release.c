@@ -19,7 +19,7 @@
 
 #include <stdlib.h>
 
-#define CHECKS_MAX KEPT_CHECKS_MAX /* In one release; further ones are counted. */
+constexpr unsigned CHECKS_MAX = KEPT_CHECKS_MAX; /* In one release; further ones are counted. */
 
 /* --- the gates of that time ------------------------------------------------------------------- */
 

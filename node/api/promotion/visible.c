@@ -21,7 +21,7 @@
 
 #include <stdio.h>
 
-#define MOVED_NAME_MAX 512
+constexpr int MOVED_NAME_MAX = 512;
 
 /* The name of the item's tag in the member "moved". */
 static void moved_name(const struct promotion_item *item, size_t i, char name[MOVED_NAME_MAX])

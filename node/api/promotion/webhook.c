@@ -29,7 +29,7 @@
 /* POST /promotions/{id}/gates/{gate}?token=: the late answer to a webhook's request. The caller
  * needs only the token from that request; without the right one, the answer is 404. */
 
-#define BODY_MAX 8192u
+constexpr unsigned BODY_MAX = 8192;
 
 /* The change step runs twice: it finds the name of the gate's secret, and then uses its file. */
 struct answer_state {

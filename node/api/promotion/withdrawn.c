@@ -16,8 +16,8 @@
 
 #include <stdio.h>
 
-#define IMAGE_NAME_MAX (NAME_MAX_SIZE + DIGEST_TEXT_MAX + 1)
-#define KEPT_TAGS_MAX  20u
+constexpr int IMAGE_NAME_MAX = NAME_MAX_SIZE + DIGEST_TEXT_MAX + 1;
+constexpr unsigned KEPT_TAGS_MAX = 20;
 
 json_t *withdrawn_by_json(struct catalog_txn *txn, const struct access_view *access,
                           struct bytes repository, const struct digest *digest)

@@ -121,7 +121,7 @@ const struct api_operation remote_refresh = {.body = API_BODY_JSON,
  *
  * For an index, only the first image is checked. */
 
-#define CHECK_BLOB_BYTES 1024u
+constexpr unsigned CHECK_BLOB_BYTES = 1024;
 
 enum check_step {
     CHECK_TAG,
@@ -381,8 +381,8 @@ void check_get_for_peer(struct exchange *exchange)
 
 /* --- the checks of all nodes ------------------------------------------------------------------ */
 
-#define CHECK_SIZE_MAX (64u * 1024) /* The size limit for one member's answer. */
-#define CHECK_MS       120000u      /* Each step can take until its timeout. */
+constexpr unsigned CHECK_SIZE_MAX = 64 * 1024; /* The size limit for one member's answer. */
+constexpr unsigned CHECK_MS = 120000;          /* Each step can take until its timeout. */
 
 struct checks {
     struct check own;

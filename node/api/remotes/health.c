@@ -13,9 +13,9 @@
 
 /* A success shows that a node gets through if it is at most this much older than the last failure
  * of another node. When all nodes try at once, a timeout ends well after the successes. */
-#define SAME_TIME_MS 60000
+constexpr int SAME_TIME_MS = 60000;
 /* A node with trouble is asked less often, so its last failure may outlast the cause. */
-#define FAILING_MS (15 * 60000)
+constexpr int FAILING_MS = 15 * 60000;
 
 static void visit_status(void *data, const struct upstream_status *status)
 {

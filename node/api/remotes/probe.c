@@ -30,8 +30,10 @@
 #include <stdlib.h>
 #include <uv.h>
 
-#define PROBE_S         8u /* A connection that is not accepted fails sooner, with its own cause. */
-#define PROBES_SIZE_MAX (REMOTES_MAX * 2048u) /* The size limit for one member's answer. */
+constexpr unsigned PROBE_S =
+    8; /* A connection that is not accepted fails sooner, with its own cause. */
+constexpr unsigned PROBES_SIZE_MAX = REMOTES_MAX *
+                                     2048u; /* The size limit for one member's answer. */
 
 struct probe {
     struct probing *probing;

@@ -28,7 +28,8 @@
 
 /* --- attempted pulls -------------------------------------------------------------------------- */
 
-#define WANTED_SIZE_MAX (512u * 1024) /* The size limit for one member's answer, in bytes. */
+constexpr unsigned WANTED_SIZE_MAX = 512 *
+                                     1024; /* The size limit for one member's answer, in bytes. */
 
 static void list_release(void *data)
 {

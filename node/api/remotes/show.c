@@ -32,7 +32,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define GONE_MAX 10000u /* Tags in one answer, without ?n=. */
+constexpr unsigned GONE_MAX = 10000; /* Tags in one answer, without ?n=. */
 
 /* --- state ------------------------------------------------------------------------------------ */
 
@@ -143,7 +143,8 @@ static enum error remote_list(struct api_call *call)
 
 /* --- their health ----------------------------------------------------------------------------- */
 
-#define HEALTH_SIZE_MAX (REMOTES_MAX * 2048u) /* The size limit for one member's answer. */
+constexpr unsigned HEALTH_SIZE_MAX = REMOTES_MAX *
+                                     2048u; /* The size limit for one member's answer. */
 
 static void member_answered(struct exchange *exchange, const struct member_answer *answer)
 {

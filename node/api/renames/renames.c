@@ -23,7 +23,7 @@
 
 #define PLACE "the new name"
 /* How long a renaming waits for a long history. After that, the leader moves the rest. */
-#define HISTORY_WAIT_MS 10000u
+constexpr unsigned HISTORY_WAIT_MS = 10000;
 
 static enum error alias_list(struct api_call *call)
 {

@@ -31,7 +31,7 @@
  * so names are resolved as for a push, and the same commands judge the change. */
 
 /* A request deletes for this long; its caller then asks again. */
-#define REMOVAL_MS 3000u
+constexpr unsigned REMOVAL_MS = 3000;
 
 /* --- tags ------------------------------------------------------------------------------------- */
 

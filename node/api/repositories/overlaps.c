@@ -7,7 +7,7 @@
 
 #include <jansson.h>
 
-#define LISTED_MAX 1000u
+constexpr unsigned LISTED_MAX = 1000;
 
 static bool visit_overlap(void *data, const struct overlap *overlap)
 {

@@ -20,9 +20,9 @@
 #include <string.h>
 
 /* Digests to count in one repository, since they are in memory together. */
-#define COUNTED_MAX 1000000u
+constexpr unsigned COUNTED_MAX = 1000000;
 /* The most examples of unranked tags that stay, and of those that are deleted. */
-#define EXAMPLES_MAX 10u
+constexpr unsigned EXAMPLES_MAX = 10;
 
 /* --- size ------------------------------------------------------------------------------------- */
 

@@ -10,9 +10,9 @@
 /* Finds the tags that retention rules would remove now. A million tags take seconds. */
 
 /* Each page ranks the tags of its repositories again, so pages are long. */
-#define PREVIEW_ROWS_MAX 10000u
+constexpr unsigned PREVIEW_ROWS_MAX = 10000;
 /* While a transaction is open, every write makes the file of the catalog grow. */
-#define PREVIEW_READ_MS 20u
+constexpr unsigned PREVIEW_READ_MS = 20;
 
 struct catalog;
 

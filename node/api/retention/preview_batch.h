@@ -11,7 +11,7 @@
  * if it alone had been put, so its result is that of preview_run() (node/api/retention/preview.h).
  */
 
-#define PREVIEW_BATCH_ROWS 10u /* Tags that are listed for each draft. */
+constexpr unsigned PREVIEW_BATCH_ROWS = 10; /* Tags that are listed for each draft. */
 
 struct catalog;
 

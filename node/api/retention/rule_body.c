@@ -14,8 +14,8 @@
 
 #include <string.h>
 
-#define PLACE     "the rule"
-#define LIST_SIZE (DOCUMENT_NAMES_MAX * (NAME_MAX_SIZE + 4u))
+#define PLACE "the rule"
+constexpr unsigned LIST_SIZE = DOCUMENT_NAMES_MAX * (NAME_MAX_SIZE + 4u);
 
 /* --- reading ---------------------------------------------------------------------------------- */
 

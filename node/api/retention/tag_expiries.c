@@ -13,8 +13,8 @@
 #include "store/catalog/access/rights.h"
 #include "store/catalog/name.h"
 
-#define ROWS_MAX 10000u /* Without ?n=. */
-#define PLACE    "the tag's expiration"
+constexpr unsigned ROWS_MAX = 10000; /* Without ?n=. */
+#define PLACE "the tag's expiration"
 
 static json_t *end_json(struct bytes repository, struct bytes tag, uint64_t until_ms)
 {

@@ -27,7 +27,7 @@
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
-#define ROWS_MAX 10000u /* Without ?n=. */
+constexpr unsigned ROWS_MAX = 10000; /* Without ?n=. */
 
 /* The number of a position. Tags come first, then manifests that had none. */
 enum { AT_TAG, AT_DIGEST };

@@ -24,13 +24,13 @@
 #include "store/catalog/level.h"
 #include "store/catalog/scans/scanners.h"
 
-#define PLACE      "the request"
-#define WAIT_MAX_S 60
-#define LOOK_MS    100u
-#define BUSY_MS    2u
+#define PLACE "the request"
+constexpr int WAIT_MAX_S = 60;
+constexpr unsigned LOOK_MS = 100;
+constexpr unsigned BUSY_MS = 2;
 /* "Nothing waits" is only said once that is known. A survey may take this long. */
-#define SURVEY_WAIT_MS 25000u
-#define FUTURE_MS      ((uint64_t)24 * 3600 * 1000)
+constexpr unsigned SURVEY_WAIT_MS = 25000;
+constexpr uint64_t FUTURE_MS = 24 * 3600 * 1000;
 
 struct question {
     struct scan_greeting greeting; /* Borrows from the body. */

@@ -29,11 +29,13 @@
 #include "store/catalog/scans/scans.h"
 #include "store/catalog/stamps.h"
 
-#define ROWS_DEFAULT 50u
-#define ROWS_MAX     300u   /* The answer must fit through another node (PROXY_ANSWER_MAX). */
-#define JUDGED_MAX   2000u  /* Images of one scanner whose rights one request looks at. */
-#define REQUEST_MAX  256u   /* Platforms times scanners. */
-#define NAMING_MAX   20000u /* Manifests and references that one list reads to find platforms. */
+constexpr unsigned ROWS_DEFAULT = 50;
+constexpr unsigned ROWS_MAX =
+    300; /* The answer must fit through another node (PROXY_ANSWER_MAX). */
+constexpr unsigned JUDGED_MAX = 2000; /* Images of one scanner whose rights one request looks at. */
+constexpr unsigned REQUEST_MAX = 256; /* Platforms times scanners. */
+constexpr unsigned NAMING_MAX =
+    20000; /* Manifests and references that one list reads to find platforms. */
 
 static enum error not_leader(struct api_call *call)
 {

@@ -19,7 +19,7 @@
 #include <stdlib.h>
 
 /* The answer of one node: a refusal, and requests, whose texts may grow sixfold by escapes. */
-#define ANSWER_MAX (REFUSAL_SIZE_MAX + RECENT_ANSWER_MAX * 4096u)
+constexpr unsigned ANSWER_MAX = REFUSAL_SIZE_MAX + RECENT_ANSWER_MAX * 4096u;
 
 /* --- one node --------------------------------------------------------------------------------- */
 

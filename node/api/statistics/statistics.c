@@ -19,8 +19,8 @@
 #include <jansson.h>
 #include <stdio.h>
 
-#define DAYS_DEFAULT  30u
-#define HOURS_DEFAULT 48u
+constexpr unsigned DAYS_DEFAULT = 30;
+constexpr unsigned HOURS_DEFAULT = 48;
 
 struct query {
     struct catalog_txn *txn;

@@ -44,10 +44,10 @@
  * A proposal that fails counts as a refusal. struct acme has the account's private key only during
  * an order, and wipes it afterwards. Closing cancels an order, but waits for a proposal. */
 
-#define POLL_MS 2000u
-#define KEY_MAX 4000u
+constexpr unsigned POLL_MS = 2000;
+constexpr unsigned KEY_MAX = 4000;
 /* A certificate that is replaced with more of its lifetime left, in per cent, is replaced early. */
-#define EARLY_LEFT 66u
+constexpr unsigned EARLY_LEFT = 66;
 
 enum acme_state { ACME_RESTS, ACME_ASKS, ACME_ORDERS, ACME_PROPOSES };
 

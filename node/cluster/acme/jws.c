@@ -13,9 +13,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#define ID_PART_MAX 64u /* Two of them, in base64url, fit JWS_ID_MAX. */
-#define HEAD_MAX    ((size_t)8 * 1024)
-#define SECRET_MAX  1024u
+constexpr unsigned ID_PART_MAX = 64; /* Two of them, in base64url, fit JWS_ID_MAX. */
+constexpr size_t HEAD_MAX = 8 * 1024;
+constexpr unsigned SECRET_MAX = 1024;
 
 void jws_encode(struct bytes bytes, struct buffer *out)
 {

@@ -8,9 +8,9 @@
 
 /* Signing ACME requests (RFC 8555, 6.2), and answering challenges (8.1). Pure. */
 
-#define JWS_THUMBPRINT_SIZE 43
-#define JWS_TOKEN_MAX       256u
-#define JWS_ID_MAX          180u
+constexpr int JWS_THUMBPRINT_SIZE = 43;
+constexpr unsigned JWS_TOKEN_MAX = 256;
+constexpr unsigned JWS_ID_MAX = 180;
 
 /* url: the request's target. account: the account's URL; NULL: there is none yet, and the header
  * has the key itself. */

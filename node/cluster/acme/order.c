@@ -15,15 +15,16 @@
 #include <stdio.h>
 #include <string.h>
 
-#define REQUEST_MS   30000u
-#define LONGEST_MS   (10u * 60 * 1000) /* Authorities check from several places, and may queue. */
-#define POLL_MS      2000u
-#define POLL_MAX_MS  60000u
-#define CHALLENGE_MS 5000u  /* The pause before a failed challenge is repeated. */
-#define SILENCE_MS   30000u /* A validation that takes longer is reported. */
-#define BODY_MAX     ((size_t)64 * 1024)
-#define SECRET_MAX   4096u
-#define NONCES_MAX   10u
+constexpr unsigned REQUEST_MS = 30000;
+constexpr unsigned LONGEST_MS = 10 * 60 *
+                                1000; /* Authorities check from several places, and may queue. */
+constexpr unsigned POLL_MS = 2000;
+constexpr unsigned POLL_MAX_MS = 60000;
+constexpr unsigned CHALLENGE_MS = 5000; /* The pause before a failed challenge is repeated. */
+constexpr unsigned SILENCE_MS = 30000;  /* A validation that takes longer is reported. */
+constexpr size_t BODY_MAX = 64 * 1024;
+constexpr unsigned SECRET_MAX = 4096;
+constexpr unsigned NONCES_MAX = 10;
 
 static const char *const wanted[] = {"Replay-Nonce", "Location", "Retry-After", NULL};
 

@@ -23,7 +23,7 @@
  *
  * Or only the question when to renew a certificate (RFC 9773): directory --> advice. */
 
-#define ORDER_URL_MAX 512u
+constexpr unsigned ORDER_URL_MAX = 512;
 
 enum order_step {
     ORDER_DIRECTORY,

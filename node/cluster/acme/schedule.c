@@ -5,13 +5,13 @@
 #include "base/json.h"
 #include "base/tls/tls.h"
 
-#define MINUTE_MS UINT64_C(60000)
-#define HOUR_MS   (60 * MINUTE_MS)
-#define DAY_MS    (24 * HOUR_MS)
+constexpr uint64_t MINUTE_MS = 60000;
+constexpr uint64_t HOUR_MS = 60 * MINUTE_MS;
+constexpr uint64_t DAY_MS = 24 * HOUR_MS;
 
-#define ADVICE_PAUSE_MS (6 * HOUR_MS) /* What Let's Encrypt asks for. */
+constexpr uint64_t ADVICE_PAUSE_MS = 6 * HOUR_MS; /* What Let's Encrypt asks for. */
 /* Let's Encrypt allows five failed checks of a name in an hour. */
-#define LAST_PAUSES_MS (15 * MINUTE_MS)
+constexpr uint64_t LAST_PAUSES_MS = 15 * MINUTE_MS;
 
 static uint64_t least(uint64_t a, uint64_t b)
 {

@@ -19,21 +19,21 @@
 #include <stdlib.h>
 #include <time.h>
 
-#define IDLE_MS 1000u /* Between checks whether a pass is due. */
+constexpr unsigned IDLE_MS = 1000; /* Between checks whether a pass is due. */
 /* The job's interval, from the start of one pass to the next, is 1,000 times the CPU time of its
  * last pass, so it normally takes 0.1 % of a core. The interval is at least ten seconds and at most
  * eight minutes. The upper limit and PACED_MS leave a minute for the rest of a pass before ten
  * minutes are over. */
-#define INTERVAL_FACTOR 1000u
-#define INTERVAL_MIN_MS 10000u
-#define INTERVAL_MAX_MS (8u * 60 * 1000)
-#define STEP_BYTES      ((size_t)1 << 20) /* Takes a few milliseconds. */
-#define RECORD_BYTES    128u              /* The cost of a record in addition to its bytes. */
-#define PAUSE_MS        40u
+constexpr unsigned INTERVAL_FACTOR = 1000;
+constexpr unsigned INTERVAL_MIN_MS = 10000;
+constexpr unsigned INTERVAL_MAX_MS = 8 * 60 * 1000;
+constexpr size_t STEP_BYTES = 1 << 20; /* Takes a few milliseconds. */
+constexpr unsigned RECORD_BYTES = 128; /* The cost of a record in addition to its bytes. */
+constexpr unsigned PAUSE_MS = 40;
 /* A pass makes no more pauses after this time, or after so many log entries. */
-#define PACED_MS      60000u
-#define PACED_ENTRIES 128u
-#define NS_PER_MS     1000000u
+constexpr unsigned PACED_MS = 60000;
+constexpr unsigned PACED_ENTRIES = 128;
+constexpr unsigned NS_PER_MS = 1000000;
 
 struct catalog_check {
     struct periodic job;

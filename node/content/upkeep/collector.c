@@ -40,9 +40,9 @@
 #include <stdlib.h>
 
 /* Grace periods per entry: while it is applied, all other commands wait. */
-#define COLLECT_BATCH 32u
-#define CLOCK_MS      500u                /* A new entry's time is noticed within this. */
-#define RELEASE_MS    (10ull * 60 * 1000) /* See expiry_time(). */
+constexpr unsigned COLLECT_BATCH = 32;
+constexpr unsigned CLOCK_MS = 500;              /* A new entry's time is noticed within this. */
+constexpr uint64_t RELEASE_MS = 10 * 60 * 1000; /* See expiry_time(). */
 
 struct collector {
     struct worker *worker;

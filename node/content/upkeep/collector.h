@@ -32,7 +32,7 @@ struct collector_status {
     /* Collected by this node as the leader, since its start. */
     uint64_t manifests, links, blobs, bytes;
 };
-#define COLLECTOR_DUE_MAX 1000u
+constexpr unsigned COLLECTOR_DUE_MAX = 1000;
 
 void collector_status(struct collector *collector, struct collector_status *out);
 

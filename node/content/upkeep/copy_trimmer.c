@@ -51,18 +51,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define RELEASE_POLL_MS  1000
-#define RELEASE_SCAN_MAX 4096u /* Records examined in one turn of the loop. */
+constexpr int RELEASE_POLL_MS = 1000;
+constexpr unsigned RELEASE_SCAN_MAX = 4096; /* Records examined in one turn of the loop. */
 /* Confirmations at a time. Holders read whole files, while the bucket is mostly waited for. */
-#define SURPLUS_AT_ONCE 4u
-#define CACHE_AT_ONCE   16u
-#define CONFIRM_MS      2000u /* Then a batch begins no more, so that its evidence stays fresh. */
-#define DELAYS_MAX      4096u
-#define DELAY_MIN_MS    1000u
-#define DELAY_MAX_MS    60000u
+constexpr unsigned SURPLUS_AT_ONCE = 4;
+constexpr unsigned CACHE_AT_ONCE = 16;
+constexpr unsigned CONFIRM_MS =
+    2000; /* Then a batch begins no more, so that its evidence stays fresh. */
+constexpr unsigned DELAYS_MAX = 4096;
+constexpr unsigned DELAY_MIN_MS = 1000;
+constexpr unsigned DELAY_MAX_MS = 60000;
 /* After a batch, for each of its failures: this bounds the requests if many blobs fail. */
-#define FAILURE_PAUSE_MS 20u
-#define WARN_EVERY_MS    60000u
+constexpr unsigned FAILURE_PAUSE_MS = 20;
+constexpr unsigned WARN_EVERY_MS = 60000;
 
 enum release_kind { RELEASE_SURPLUS, RELEASE_CACHE, RELEASE_KINDS };
 

@@ -9,7 +9,7 @@
  * (node/content/confirmation.h), they are offered to the log in batches (blob.release), and
  * removed from the disk once the log has released them. One per node, on the loop of worker 0. */
 
-#define RELEASE_BATCH 256u
+constexpr unsigned RELEASE_BATCH = 256;
 
 struct digest;
 struct copy_trimmer;

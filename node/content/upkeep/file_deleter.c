@@ -48,11 +48,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define DELETER_TICK_MS 100u
-#define DELETER_BATCH   64u   /* Files removed in one task. */
-#define UNKNOWN_MAX     256u  /* Per directory; a later walk finds the rest. */
-#define STRAYS_MAX      16u   /* The same, but each one is hashed. */
-#define LOST_MAX        4096u /* Lost blobs whose files one walk looks for. */
+constexpr unsigned DELETER_TICK_MS = 100;
+constexpr unsigned DELETER_BATCH = 64; /* Files removed in one task. */
+constexpr unsigned UNKNOWN_MAX = 256;  /* Per directory; a later walk finds the rest. */
+constexpr unsigned STRAYS_MAX = 16;    /* The same, but each one is hashed. */
+constexpr unsigned LOST_MAX = 4096;    /* Lost blobs whose files one walk looks for. */
 
 struct file_deleter {
     struct worker *worker;

@@ -25,12 +25,12 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#define PAGE_PAUSE_MS MISSING_FILES_PAGE /* That makes 1,000 files a second. */
-#define PASS_PAUSE_MS 60000u
-#define RETRY_MS      50u /* While there is no quorum, or the repair is behind. */
+constexpr unsigned PAGE_PAUSE_MS = MISSING_FILES_PAGE; /* That makes 1,000 files a second. */
+constexpr unsigned PASS_PAUSE_MS = 60000;
+constexpr unsigned RETRY_MS = 50; /* While there is no quorum, or the repair is behind. */
 /* The pause between passes while files are missing. It doubles while their number stays. */
-#define AGAIN_MIN_MS 500u
-#define AGAIN_MAX_MS 8000u
+constexpr unsigned AGAIN_MIN_MS = 500;
+constexpr unsigned AGAIN_MAX_MS = 8000;
 
 struct file_watch {
     struct worker *worker;

@@ -26,9 +26,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TICK_MS  1000u
-#define RETRY_MS (60u * 1000)   /* After a pass that failed. */
-#define REST_MS  (3600u * 1000) /* After a whole one. */
+constexpr unsigned TICK_MS = 1000;
+constexpr unsigned RETRY_MS = 60 * 1000;  /* After a pass that failed. */
+constexpr unsigned REST_MS = 3600 * 1000; /* After a whole one. */
 
 struct history_pruner {
     struct worker *worker;

@@ -48,15 +48,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define FAILURES_MOST 3 /* In a row; then this pass asks only about those who would lapse. */
+constexpr int FAILURES_MOST =
+    3; /* In a row; then this pass asks only about those who would lapse. */
 
 /* Refusals look like an outage from two on, if there are this many for each confirmation. */
-#define OUTAGE_RATIO 3
+constexpr int OUTAGE_RATIO = 3;
 
 /* A person's next failure ends their access after this many passes that confirmed the others. */
-#define STRIKES_MOST 4
+constexpr int STRIKES_MOST = 4;
 /* The issuer fails at random if more than one in so many confirmations follows a failure. */
-#define RECOVERY_RATIO 20
+constexpr int RECOVERY_RATIO = 20;
 
 /* The ways in which a person has logged in, which may use different clients. */
 enum { BY_BROWSER = 1, BY_DEVICE = 2 };

@@ -1,6 +1,8 @@
 #ifndef NODE_CONTENT_UPKEEP_ISSUER_RECHECK_H
 #define NODE_CONTENT_UPKEEP_ISSUER_RECHECK_H
 
+#include <stdint.h>
+
 #include <jansson.h>
 
 /* The leader's recheck (node/content/upkeep/recheck.h) for an issuer. It uses each person's refresh
@@ -19,7 +21,7 @@
  * Some issuers only fail for a person who has left. If that happens in several passes in a row that
  * confirm most others, the person's access lapses early. */
 
-#define ISSUER_DOUBT_MS (24ull * 3600 * 1000) /* From the last confirmation. */
+constexpr uint64_t ISSUER_DOUBT_MS = 24 * 3600 * 1000; /* From the last confirmation. */
 
 struct worker;
 

@@ -46,8 +46,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define PROVER_POLL_MS 500
-#define PROVER_STEP    (4u * 1024 * 1024)
+constexpr int PROVER_POLL_MS = 500;
+constexpr unsigned PROVER_STEP = 4 * 1024 * 1024;
 
 enum prover_state { PROVER_IDLE, PROVER_READING, PROVER_TELLING, PROVER_UNHEARD };
 

@@ -41,10 +41,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define POLL_MS   1000u
-#define ASK_MS    60000u /* A batch takes many searches. */
-#define RETRY_MS  60000u
-#define PLANS_MAX (PROVIDERS_MAX + 2) /* Two may be running for providers that were removed. */
+constexpr unsigned POLL_MS = 1000;
+constexpr unsigned ASK_MS = 60000; /* A batch takes many searches. */
+constexpr unsigned RETRY_MS = 60000;
+constexpr unsigned PLANS_MAX = PROVIDERS_MAX +
+                               2; /* Two may be running for providers that were removed. */
 
 struct plan {
     char provider[PROVIDER_NAME_MAX + 1];

@@ -11,7 +11,7 @@
  * no longer count. Issuers have the same schedule, and a pass of their own
  * (node/content/upkeep/issuer_recheck.h). One per node, on the loop of worker 0. */
 
-#define RECHECK_LOST_MS (24ull * 3600 * 1000)
+constexpr uint64_t RECHECK_LOST_MS = 24 * 3600 * 1000;
 
 struct directories;
 struct recheck;

@@ -22,9 +22,9 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-#define TICK_MS   1000u
-#define REPORT_MS 60000u
-#define SOON_MS   50u /* If one entry did not have room for all. */
+constexpr unsigned TICK_MS = 1000;
+constexpr unsigned REPORT_MS = 60000;
+constexpr unsigned SOON_MS = 50; /* If one entry did not have room for all. */
 
 struct reporter {
     struct periodic job;

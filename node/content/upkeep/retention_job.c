@@ -39,15 +39,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TICK_MS 1000u
+constexpr unsigned TICK_MS = 1000;
 /* Pause between two passes: this many times the length of the last one, within these bounds. */
-#define REST_FACTOR 50u
-#define REST_MIN_MS 30000u
-#define REST_MAX_MS 600000u
+constexpr unsigned REST_FACTOR = 50;
+constexpr unsigned REST_MIN_MS = 30000;
+constexpr unsigned REST_MAX_MS = 600000;
 /* Pause after a change of a rule: its author first sees how much it removes. */
-#define CHANGED_MS 3000u
+constexpr unsigned CHANGED_MS = 3000;
 /* Tags that one search collects; the next one finds the rest. */
-#define CHOSEN_MAX 65536u
+constexpr unsigned CHOSEN_MAX = 65536;
 
 struct chosen {
     uint8_t name[TAG_MAX_SIZE];

@@ -40,13 +40,13 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#define SCRUB_IDLE_MS  500 /* Between checks whether a pass is due. */
-#define SCRUB_REST_MS  50  /* Pause while it waits for another job. */
-#define SCRUB_STEP     (4u * 1024 * 1024)
-#define SCRUB_STEP_MIN (256u * 1024)
-#define SCRUB_BLOB     4096 /* Cost of a blob in addition to its bytes. */
-#define SCRUB_SCAN_MAX 4096 /* Records examined in one turn of the loop. */
-#define SCRUB_OPEN_MAX 256  /* Findings that are tracked until they are healed. */
+constexpr int SCRUB_IDLE_MS = 500; /* Between checks whether a pass is due. */
+constexpr int SCRUB_REST_MS = 50;  /* Pause while it waits for another job. */
+constexpr unsigned SCRUB_STEP = 4 * 1024 * 1024;
+constexpr unsigned SCRUB_STEP_MIN = 256 * 1024;
+constexpr int SCRUB_BLOB = 4096;     /* Cost of a blob in addition to its bytes. */
+constexpr int SCRUB_SCAN_MAX = 4096; /* Records examined in one turn of the loop. */
+constexpr int SCRUB_OPEN_MAX = 256;  /* Findings that are tracked until they are healed. */
 
 /* A finding that is not known to be healed yet. */
 struct open_finding {

@@ -16,8 +16,8 @@ struct repair;
 struct scrub;
 struct worker;
 
-#define SCRUB_SAVE_MS      10000
-#define SCRUB_FINDINGS_MAX 16
+constexpr int SCRUB_SAVE_MS = 10000;
+constexpr int SCRUB_FINDINGS_MAX = 16;
 
 struct scrub_options {
     struct worker *worker;

@@ -5,9 +5,9 @@
 #include "base/error.h"
 #include "base/pack.h"
 
-#define STATE_VERSION  2
-#define PASS_FIELDS    7
-#define STATE_SIZE_MAX 4096
+constexpr int STATE_VERSION = 2;
+constexpr int PASS_FIELDS = 7;
+constexpr int STATE_SIZE_MAX = 4096;
 
 static void pass_pack(struct buffer *out, const struct scrub_pass *pass)
 {

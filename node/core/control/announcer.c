@@ -18,8 +18,8 @@
 
 #include <stdio.h>
 
-#define TRY_MS   5000 /* How long one attempt waits for a leader. */
-#define PAUSE_MS 1000 /* Pause before the next attempt. */
+constexpr int TRY_MS = 5000;   /* How long one attempt waits for a leader. */
+constexpr int PAUSE_MS = 1000; /* Pause before the next attempt. */
 
 /* 0.0.0.0 and [::] are valid to listen on, but useless to advertise. */
 static bool is_anywhere(const char *text)

@@ -6,7 +6,7 @@
 #include <uv.h>
 
 /* A command that was slow for another reason, such as an election, must not delay the next much. */
-#define PAUSE_MAX_MS 250u
+constexpr unsigned PAUSE_MAX_MS = 250;
 
 unsigned batch_pause_ms(const struct control_propose *request)
 {

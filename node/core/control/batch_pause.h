@@ -4,7 +4,7 @@
 struct control_propose;
 
 /* The shortest pause, in which other commands get their turn. */
-#define BATCH_PAUSE_MIN_MS 20u
+constexpr unsigned BATCH_PAUSE_MIN_MS = 20;
 
 /* For long work that is split into many commands: how many milliseconds to wait before the next
  * one. Call it in the callback of the last one. Reads by tag wait while the leader applies a

@@ -12,11 +12,11 @@
 
 #include <stdlib.h>
 
-#define CALLS_TICK_MS 100
+constexpr int CALLS_TICK_MS = 100;
 /* How long a call waits for a control thread that is stuck, as long as for a missing quorum.
  * Requests fail one second after that thread has exceeded its limit (raft/status.c), or after 13
  * seconds in any case (CALL_LIMIT_MS in node/core/control/control.c). */
-#define CALLS_STUCK_MS 1000
+constexpr int CALLS_STUCK_MS = 1000;
 
 /* The calls of one worker; only its thread uses this. */
 struct watch {

@@ -15,7 +15,7 @@
 
 #include <stdlib.h>
 
-#define TICK_MS 500u
+constexpr unsigned TICK_MS = 500;
 
 struct clock_job {
     struct worker *worker;

@@ -11,7 +11,7 @@
 
 struct command_row;
 
-#define COMMAND_ROWS_MAX 256
+constexpr int COMMAND_ROWS_MAX = 256;
 
 /* Announced to the other members. */
 extern const char program_version[];

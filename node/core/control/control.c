@@ -41,9 +41,9 @@
 #include <stdlib.h>
 
 /* Interval for comparing Raft's configuration with the catalog's members. */
-#define MEMBERS_TICK_MS 100
+constexpr int MEMBERS_TICK_MS = 100;
 /* Longer than the log's timeouts, so that these decide as long as the control thread runs. */
-#define CALL_LIMIT_MS (CONTROL_ELECTION_MS + CONTROL_APPLIED_MS + 1000)
+constexpr int CALL_LIMIT_MS = CONTROL_ELECTION_MS + CONTROL_APPLIED_MS + 1000;
 
 static_assert(CATALOG_RESULTS_KEPT >= COMMANDS_REMEMBERED, "retries happen once");
 

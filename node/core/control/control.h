@@ -50,9 +50,9 @@ void control_status(struct control *control, struct consensus_status *out);
 
 /* How long writes, and reads that need the leader, wait for the end of an election before 503.
  * Without a reachable majority they fail sooner. */
-#define CONTROL_ELECTION_MS 10000
+constexpr int CONTROL_ELECTION_MS = 10000;
 /* How long a request waits for this node to apply an entry. */
-#define CONTROL_APPLIED_MS 2000
+constexpr int CONTROL_APPLIED_MS = 2000;
 /* result is decoded; its body is borrowed for the call. An error other than OK is no refusal: the
  * command may have been applied, or may still be. */
 typedef void (*control_propose_cb)(struct control_propose *request, enum error error,

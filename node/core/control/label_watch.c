@@ -15,7 +15,7 @@
 
 /* The leader's report may be a second old, and the first member of a new cluster gets its labels
  * only after its record. */
-#define SETTLE_MS 3000
+constexpr int SETTLE_MS = 3000;
 
 void label_watch_init(struct label_watch *watch, struct consensus *consensus,
                       struct catalog *catalog, const struct config *config)

@@ -9,11 +9,11 @@
 #include "store/catalog/placement.h"
 #include "store/catalog/table.h"
 
-#define LOOK_MS  1000
-#define AGAIN_MS 10000 /* Minimum time between two handovers. */
+constexpr int LOOK_MS = 1000;
+constexpr int AGAIN_MS = 10000; /* Minimum time between two handovers. */
 /* Writes wait until the successor has the whole log; and one with a slow disk would hand back. */
-#define SUCCESSOR_LAG_MAX     1000
-#define SUCCESSOR_SYNC_MAX_US 200000
+constexpr int SUCCESSOR_LAG_MAX = 1000;
+constexpr int SUCCESSOR_SYNC_MAX_US = 200000;
 
 bool member_is_full(const struct member_status *member)
 {

@@ -12,7 +12,7 @@
 #include <stdio.h>
 
 #define LEVEL_FILE "level"
-#define TEXT_MAX   16
+constexpr int TEXT_MAX = 16;
 
 unsigned program_level(void)
 {

@@ -10,10 +10,10 @@
 
 #include <string.h>
 
-#define NS_PER_MS 1000000u
+constexpr unsigned NS_PER_MS = 1000000;
 /* The limits of the pause after a long tick. A shorter one is left out. */
-#define PAUSE_MIN_MS 4u
-#define PAUSE_MAX_MS 100u
+constexpr unsigned PAUSE_MIN_MS = 4;
+constexpr unsigned PAUSE_MAX_MS = 100;
 
 void periodic_init_in(const char *file, struct periodic *job, uv_loop_t *loop,
                       void (*tick)(struct periodic *job), void (*release)(struct periodic *job))

@@ -22,12 +22,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define TICK_MS 250
+constexpr int TICK_MS = 250;
 /* After a crash, the catalog has the entries that were known to be committed a second earlier
  * (raft/replay.h). A proof is saved only once it is this old, so that the catalog reaches it. */
-#define SAVE_MS  2000
-#define FILE_MAX 4096
-#define NEVER    INT64_MIN
+constexpr int SAVE_MS = 2000;
+constexpr int FILE_MAX = 4096;
+constexpr int64_t NEVER = INT64_MIN;
 
 /* A catalog with this index has everything that was acknowledged before this time. */
 struct proof {

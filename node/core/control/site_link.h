@@ -14,7 +14,7 @@
 #define SITE_LINK_FILE "standby.json"
 /* A member whose state is older than this has lost the active site. An election there, or a round
  * trip around the world, takes less. */
-#define SITE_LINK_CUT_OFF_MS 2000u
+constexpr unsigned SITE_LINK_CUT_OFF_MS = 2000;
 
 struct site_link;
 struct worker;

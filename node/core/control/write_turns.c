@@ -16,9 +16,9 @@
 #include <stdlib.h>
 
 /* The control thread's time for the commands that one account has in the log at once. */
-#define BUSY_NS            UINT64_C(5000000)
-#define WINDOW_FIRST       2u
-#define WINDOW_AFTER_ERROR 64u
+constexpr uint64_t BUSY_NS = 5000000;
+constexpr unsigned WINDOW_FIRST = 2;
+constexpr unsigned WINDOW_AFTER_ERROR = 64;
 
 /* An account that has commands under way on this worker. */
 struct writer {

@@ -24,12 +24,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define TEXT_MAX     ((size_t)16 * 1024 * 1024)
-#define DIRECTORY_MS 10000u
+constexpr size_t TEXT_MAX = 16 * 1024 * 1024;
+constexpr unsigned DIRECTORY_MS = 10000;
 /* A file system gives the same time to changes that are less than this apart. */
-#define SAME_TIME_MS 2000u
+constexpr unsigned SAME_TIME_MS = 2000;
 /* A parsed certificate takes about this many times the memory of its PEM text. */
-#define PARSED_TIMES 4u
+constexpr unsigned PARSED_TIMES = 4;
 
 /* What was found on the disk. */
 struct content {

@@ -17,8 +17,8 @@
 
 /* Only files that hang keep their threads, so only hundreds of those reach this limit. Further
  * attempts at such files may use half of it. */
-#define READERS_MAX    256u
-#define FIRST_RETRY_MS ((uint64_t)2 * OPERATOR_FILE_MS)
+constexpr unsigned READERS_MAX = 256;
+constexpr uint64_t FIRST_RETRY_MS = (uint64_t)2 * OPERATOR_FILE_MS;
 
 /* A request is in a list of its reader until it has its copy, is canceled, or is late. */
 struct file_request {

@@ -16,7 +16,7 @@
 
 /* A request fails after this time. While a read has taken longer, new requests fail at once, but
  * one starts a new thread after twice this time, and then after twice as long each time. */
-#define OPERATOR_FILE_MS 5000u
+constexpr unsigned OPERATOR_FILE_MS = 5000;
 
 enum file_kind {
     FILE_TEXT,              /* As plain_text_read() returns it. */

@@ -17,7 +17,7 @@
  * because the node may be of an earlier version, or this user may lack access. From then on, they
  * go only to the socket, because another program can take the port while the node restarts. */
 
-#define ADMIN_ROUTE_ADDRESS_MAX 272
+constexpr int ADMIN_ROUTE_ADDRESS_MAX = 272;
 
 struct admin_route {
     /* Private. */

@@ -11,10 +11,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define REDIRECTS_MAX   6u
-#define CONNECTIONS_MAX 16L
-#define SHARED_MAX      32u
-#define POLL_MS         1000
+constexpr unsigned REDIRECTS_MAX = 6;
+constexpr long CONNECTIONS_MAX = 16;
+constexpr unsigned SHARED_MAX = 32;
+constexpr int POLL_MS = 1000;
 
 /* Only one thread at a time may use a multi handle, so the process has one for each thread that was
  * sending at the same time. The one that was used last is used next. */

@@ -15,7 +15,7 @@
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
-#define PEER_BUFFER (128L * 1024)
+constexpr long PEER_BUFFER = 128 * 1024;
 
 /* libcurl sends one TLS record at a time. While more are queued, the kernel gathers them into full
  * packets, so there are fewer of them, and the peer wakes up less often. */

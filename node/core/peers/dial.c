@@ -15,11 +15,13 @@
 #include <sys/stat.h>
 #include <uv.h>
 
-#define FRESH_STARTS_MAX 8u
-#define STEP_MS          25u /* libcurl 7.88 sets no timer for the address after a failed one. */
-#define QUICK_STEP_MS    1u  /* For the first STEP_MS of a lookup, in which most of them end. */
-#define IDLE_S           50L /* Many servers close a connection that is idle for a minute. */
-#define JUST_WORKED_S    1L
+constexpr unsigned FRESH_STARTS_MAX = 8;
+constexpr unsigned STEP_MS =
+    25; /* libcurl 7.88 sets no timer for the address after a failed one. */
+constexpr unsigned QUICK_STEP_MS =
+    1;                      /* For the first STEP_MS of a lookup, in which most of them end. */
+constexpr long IDLE_S = 50; /* Many servers close a connection that is idle for a minute. */
+constexpr long JUST_WORKED_S = 1;
 
 static _Atomic uint64_t slowness_ms;
 

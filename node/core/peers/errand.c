@@ -16,7 +16,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TURN_MS 60000u /* How long a member that got an answer stays the first to try. */
+constexpr unsigned TURN_MS =
+    60000; /* How long a member that got an answer stays the first to try. */
 
 static_assert(ERRAND_MEMBERS_MAX >= PEERS_MAX, "an errand can list all members");
 

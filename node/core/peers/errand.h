@@ -18,8 +18,8 @@ struct errand_call;
 struct outbound_request;
 struct worker;
 
-#define ERRAND_TEXT_MAX    ((size_t)8 * 1024 * 1024) /* Bytes of a question or an answer. */
-#define ERRAND_MEMBERS_MAX 16
+constexpr size_t ERRAND_TEXT_MAX = 8 * 1024 * 1024; /* Bytes of a question or an answer. */
+constexpr int ERRAND_MEMBERS_MAX = 16;
 
 /* Members of other versions read these values. */
 enum errand_result {

@@ -18,7 +18,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
-#define BUFFER_SIZE (128L * 1024)
+constexpr long BUFFER_SIZE = 128 * 1024;
 
 struct hop {
     struct list link;

@@ -29,9 +29,9 @@
  * only end without a callback. finish() frees libcurl's handle before the callback, which may use
  * the request again, and the response after it. */
 
-#define CONNECT_MS      5000u
-#define KEPT_MAX        ((size_t)8 * 1024) /* Headers kept from a response. */
-#define CONNECTIONS_MAX 64L                /* That messages keep. */
+constexpr unsigned CONNECT_MS = 5000;
+constexpr size_t KEPT_MAX = 8 * 1024; /* Headers kept from a response. */
+constexpr long CONNECTIONS_MAX = 64;  /* That messages keep. */
 
 struct outbound {
     struct outbound_rules rules;

@@ -26,8 +26,8 @@ struct network;
 struct outbound;
 struct outbound_request;
 
-#define OUTBOUND_ANSWER_MAX ((size_t)64 * 1024)
-#define OUTBOUND_HEADER_MAX 512
+constexpr size_t OUTBOUND_ANSWER_MAX = 64 * 1024;
+constexpr int OUTBOUND_HEADER_MAX = 512;
 
 struct outbound_rules {
     /* For a command, which runs with its user's own rights: any address is allowed, and proxies are

@@ -16,8 +16,8 @@ struct outbound_proxy {
     const char *ca_file;    /* CAs of an https:// proxy; NULL: the system's. */
 };
 
-#define OUTBOUND_PROXY_NAME_MAX  256
-#define OUTBOUND_PROXY_LOGIN_MAX 1024
+constexpr int OUTBOUND_PROXY_NAME_MAX = 256;
+constexpr int OUTBOUND_PROXY_LOGIN_MAX = 1024;
 
 /* Gives the transfer the login, which is the text of login_file. ERROR_INVALID. */
 enum error outbound_proxy_log_in(const struct outbound_proxy *proxy, CURL *easy, struct bytes login,

@@ -14,8 +14,8 @@
 #include <stdio.h>
 #include <strings.h>
 
-#define ADDRESS_TEXT 80
-#define PORTS        3
+constexpr int ADDRESS_TEXT = 80;
+constexpr int PORTS = 3;
 
 static struct bytes address_at(const struct member_record *member, size_t i)
 {

@@ -32,7 +32,7 @@
 
 /* A connection costs a TLS handshake on both sides, which is more than most requests cost. So keep
  * as many as there may be concurrent requests under load. Idle ones age out. */
-#define PEERS_CONNECTIONS_KEPT 256L
+constexpr long PEERS_CONNECTIONS_KEPT = 256;
 
 /* --- life ------------------------------------------------------------------------------------ */
 

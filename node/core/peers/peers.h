@@ -60,7 +60,7 @@ struct peer_name {
 /* For messages: the member's name, or "node ID" if the catalog does not have it. */
 struct peer_name peers_name(const struct peers *peers, uint64_t member);
 
-#define PEERS_MAX 16
+constexpr int PEERS_MAX = 16;
 
 /* Ids of the catalog's members in the order in which they joined, this one included; returns their
  * number. */
@@ -76,14 +76,14 @@ bool peers_is_far(struct peers *peers, uint64_t member);
  * keeps its order. */
 void peers_near_first(struct peers *peers, uint64_t *ids, size_t n);
 
-#define PEER_CONNECT_MS 2000
+constexpr int PEER_CONNECT_MS = 2000;
 /* A member that moves nothing for this long is probed. If it does not answer within
  * PEER_CONNECT_MS, the requests that wait for it fail with ERROR_TIMEOUT. */
-#define PEER_SILENT_MS 2000
-#define PEER_IDLE_MS   10000
-#define PEER_QUICK_MAX 8u /* See is_quick in struct peer_request. */
+constexpr int PEER_SILENT_MS = 2000;
+constexpr int PEER_IDLE_MS = 10000;
+constexpr unsigned PEER_QUICK_MAX = 8; /* See is_quick in struct peer_request. */
 /* TCP keepalive, which also keeps firewalls from forgetting a connection. */
-#define PEER_KEEPALIVE_S 3L
+constexpr long PEER_KEEPALIVE_S = 3;
 /* For idle_ms: the time that a live member may need to answer if it first has to read this many
  * bytes from a disk as slow as 10 MB/s. */
 #define PEER_READ_MS(bytes) (30000 + (uint64_t)(bytes) / 10000)
@@ -91,7 +91,7 @@ void peers_near_first(struct peers *peers, uint64_t *ids, size_t n);
  * one would have to get first. Docker waits 30 seconds for a response. */
 #define PEER_PATIENCE_MS(bytes) ((bytes) / 8000 < 20000 ? (uint64_t)(bytes) / 8000 : 20000)
 /* The most bytes of a streamed body that may be queued; beyond that, the request fails. */
-#define PEER_QUEUE_MAX (16u * 1024 * 1024)
+constexpr unsigned PEER_QUEUE_MAX = 16 * 1024 * 1024;
 
 struct peer_events {
     /* The response's header is complete: peer_status(), peer_answer_header(). May be NULL. Requests

@@ -14,7 +14,7 @@
 struct catalog;
 struct tls_context;
 
-#define PEER_DOWN_MS 3000
+constexpr int PEER_DOWN_MS = 3000;
 
 /* The member that a connection must lead to; kept as long as peers, since libcurl's contexts borrow
  * it. */

@@ -20,7 +20,8 @@
 #include <netinet/tcp.h>
 #include <stdlib.h>
 
-#define TRIES_FORGOTTEN 4 /* Retransmissions or keepalives, which take three seconds or more. */
+constexpr int TRIES_FORGOTTEN =
+    4; /* Retransmissions or keepalives, which take three seconds or more. */
 
 /* An answer on a new connection says nothing about one that a firewall has forgotten. Its own
  * packets decide, since the member's kernel acknowledges them even while the disk is slow.

@@ -6,8 +6,8 @@
 /* Extracts the error message of a registry or another service, for our own reasons and logs. Pure.
  */
 
-#define REPLY_BODY_MAX ((size_t)8 * 1024) /* Read of an error's body. */
-#define REPLY_LINE_MAX 161
+constexpr size_t REPLY_BODY_MAX = 8 * 1024; /* Read of an error's body. */
+constexpr int REPLY_LINE_MAX = 161;
 
 /* One line of text from the body of an error: the message in a registry's JSON or a store's XML,
  * the title of a web page, or its first text. Printable ASCII; "" if there is none. */

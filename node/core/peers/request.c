@@ -35,10 +35,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define PEER_TICK_MS       500
-#define PEER_BUFFER        (128L * 1024)
-#define PEER_IDLE_CONN_SEC 20L
-#define PEER_LIFE_CONN_SEC 300L
+constexpr int PEER_TICK_MS = 500;
+constexpr long PEER_BUFFER = 128 * 1024;
+constexpr long PEER_IDLE_CONN_SEC = 20;
+constexpr long PEER_LIFE_CONN_SEC = 300;
 
 /* --- libcurl's callbacks --------------------------------------------------------------------- */
 

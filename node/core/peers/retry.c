@@ -6,8 +6,8 @@
 #include "node/core/peers/outbound.h"
 #include "node/core/peers/retry_after.h"
 
-#define FIRST_PAUSE_MS UINT64_C(250)
-#define DOUBLINGS_MAX  5u
+constexpr uint64_t FIRST_PAUSE_MS = 250;
+constexpr unsigned DOUBLINGS_MAX = 5;
 
 struct retry retry_within(uint64_t limit_ms)
 {

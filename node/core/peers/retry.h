@@ -12,7 +12,7 @@
  * The pauses double from a quarter of a second to eight seconds. Chance takes up to half of each,
  * so that clients do not come back together. */
 
-#define RETRY_LIMIT_MS 30000u
+constexpr unsigned RETRY_LIMIT_MS = 30000;
 
 struct blocking;
 struct outbound_request;

@@ -6,9 +6,9 @@
 #include <curl/curl.h>
 #include <stdio.h>
 
-#define TEXT_MAX 64
+constexpr int TEXT_MAX = 64;
 /* 2001 in seconds since 1970: no server means a pause of 31 years. */
-#define EPOCH_LEAST UINT64_C(1000000000)
+constexpr uint64_t EPOCH_LEAST = 1000000000;
 
 static uint64_t until(uint64_t then_s, uint64_t wall_ms)
 {

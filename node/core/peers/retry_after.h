@@ -7,7 +7,7 @@
 
 /* Parses a Retry-After header (RFC 9110, 10.2.3). Pure. */
 
-#define RETRY_AFTER_MAX_MS (UINT64_C(24) * 3600 * 1000)
+constexpr uint64_t RETRY_AFTER_MAX_MS = 24 * 3600 * 1000;
 
 /* Read seconds, or a time in any of HTTP's formats; wall_ms is the current time. Numbers from
  * 1,000,000,000 on are times in seconds since 1970, which some servers send. At most

@@ -32,10 +32,10 @@
 #include <strings.h>
 #include <sys/socket.h>
 
-#define SENDER_PART    (128u * 1024) /* Bytes of the body in one write. */
-#define SENDER_UNSENT  (512u * 1024)
-#define SENDER_HEAD    (32u * 1024)
-#define SENDER_IDLE_MS 20000 /* The member would close it after 75 s. */
+constexpr unsigned SENDER_PART = 128 * 1024; /* Bytes of the body in one write. */
+constexpr unsigned SENDER_UNSENT = 512 * 1024;
+constexpr unsigned SENDER_HEAD = 32 * 1024;
+constexpr int SENDER_IDLE_MS = 20000; /* The member would close it after 75 s. */
 
 struct sender {
     struct list link;

@@ -14,9 +14,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define SLICE_MS       200u /* The stop of the node is noticed within this. */
-#define LOOKUP_STEP_US 2000u
-#define FORGOTTEN_MS   2000u /* Linux sends a segment four times within this. */
+constexpr unsigned SLICE_MS = 200; /* The stop of the node is noticed within this. */
+constexpr unsigned LOOKUP_STEP_US = 2000;
+constexpr unsigned FORGOTTEN_MS = 2000; /* Linux sends a segment four times within this. */
 
 /* --- time ------------------------------------------------------------------------------------- */
 

@@ -16,7 +16,7 @@
 #include <unistd.h>
 #include <uv.h>
 
-#define END_NS (2ull * 1000 * 1000 * 1000) /* How long closing waits for the last lines. */
+constexpr uint64_t END_NS = 2 * 1000 * 1000 * 1000; /* How long closing waits for the last lines. */
 
 enum place_kind { PLACE_NONE, PLACE_FILE, PLACE_SYSLOG };
 

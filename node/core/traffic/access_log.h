@@ -13,7 +13,7 @@
  *
  * To rotate the file, rename it and call access_log_use() again. */
 
-#define ACCESS_LOG_WAITING (4u * 1024 * 1024)
+constexpr unsigned ACCESS_LOG_WAITING = 4 * 1024 * 1024;
 
 struct access_log;
 

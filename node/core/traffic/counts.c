@@ -16,12 +16,12 @@
 #define COPIES   "caisson_copies_total"
 #define LIMITED  "caisson_limited_requests_total"
 
-#define STATUS_MIN 100u
-#define STATUS_MAX 599u
+constexpr unsigned STATUS_MIN = 100;
+constexpr unsigned STATUS_MAX = 599;
 
 /* Upper limits of the histogram's buckets; longer times only count in the total. */
 static const uint64_t classes_ms[] = {5, 25, 100, 250, 1000, 2500, 10000, 60000};
-#define CLASSES_N (sizeof classes_ms / sizeof classes_ms[0])
+constexpr size_t CLASSES_N = sizeof classes_ms / sizeof classes_ms[0];
 
 typedef _Atomic uint64_t counter;
 

@@ -4,9 +4,9 @@
 
 #include <stddef.h>
 
-#define PLACES   8u /* Possible places of a client. */
-#define SECOND   1000000u
-#define BURST_US ((uint64_t)PACE_BURST_S * SECOND)
+constexpr unsigned PLACES = 8; /* Possible places of a client. */
+constexpr unsigned SECOND = 1000000;
+constexpr uint64_t BURST_US = (uint64_t)PACE_BURST_S * SECOND;
 
 /* The client's place, or the one of its possible places whose client has been idle longest. */
 static struct pace_client *place_of(struct pace *pace, uint64_t key)

@@ -6,8 +6,8 @@
 /* Limits the requests of each client: per_second on average over PACE_BURST_S seconds. Remembers
  * the PACE_CLIENTS most active recent clients. Not thread-safe; the caller provides the time. */
 
-#define PACE_CLIENTS 4096u
-#define PACE_BURST_S 10u
+constexpr unsigned PACE_CLIENTS = 4096;
+constexpr unsigned PACE_BURST_S = 10;
 
 struct pace_client {
     uint64_t key;           /* 0: free. */

@@ -9,9 +9,9 @@
  * was handled. Failed requests are stored separately, so that many successful ones do not displace
  * them. Thread-safe. */
 
-#define RECENT_MAX        8192u
-#define RECENT_FAILED_MAX 2048u
-#define RECENT_ANSWER_MAX 32u /* Requests returned for one id. */
+constexpr unsigned RECENT_MAX = 8192;
+constexpr unsigned RECENT_FAILED_MAX = 2048;
+constexpr unsigned RECENT_ANSWER_MAX = 32; /* Requests returned for one id. */
 
 struct recent;
 struct request_facts;

@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PROBES 32u
+constexpr unsigned PROBES = 32;
 
 struct slot_name {
     uint8_t statistic, size;

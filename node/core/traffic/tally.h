@@ -10,7 +10,7 @@
 
 struct tally;
 
-#define TALLY_SLOTS 4096u
+constexpr unsigned TALLY_SLOTS = 4096;
 
 /* A figure with room for its subject. */
 struct tally_sum {

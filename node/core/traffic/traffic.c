@@ -23,11 +23,11 @@
 #include <stdlib.h>
 #include <uv.h>
 
-#define LINE_MAX_SIZE 16384u /* With escapes, and each part at its maximum length. */
-#define PATH_MAX_SIZE 1024u
-#define AGENT_MAX     256u
-#define LOG_LOST      "caisson_log_lost_lines_total"
-#define LOST          "caisson_access_log_lost_lines_total"
+constexpr unsigned LINE_MAX_SIZE = 16384; /* With escapes, and each part at its maximum length. */
+constexpr unsigned PATH_MAX_SIZE = 1024;
+constexpr unsigned AGENT_MAX = 256;
+#define LOG_LOST "caisson_log_lost_lines_total"
+#define LOST     "caisson_access_log_lost_lines_total"
 
 struct traffic {
     char node[64];

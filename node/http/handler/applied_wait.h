@@ -10,7 +10,7 @@
 
 struct worker;
 
-#define APPLIED_WAIT_MS 2000
+constexpr int APPLIED_WAIT_MS = 2000;
 
 /* Calls cb once each member has applied index or failed to answer: members that are down, or silent
  * for APPLIED_WAIT_MS, are not waited for. Cannot fail. cb is never called before this returns. */

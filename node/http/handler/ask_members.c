@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define VALUES_MAX 200000 /* In one answer. A list of open uploads has the most. */
+constexpr int VALUES_MAX = 200000; /* In one answer. A list of open uploads has the most. */
 
 struct call {
     struct asking *asking;

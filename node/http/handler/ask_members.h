@@ -12,7 +12,7 @@
 struct asking;
 struct exchange;
 
-#define ASK_MEMBERS_MS 3000 /* Timeout for silent members. */
+constexpr int ASK_MEMBERS_MS = 3000; /* Timeout for silent members. */
 
 /* Its fields are valid during the callback, which may change the JSON or keep references to it. */
 struct member_answer {

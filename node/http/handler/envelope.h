@@ -8,7 +8,7 @@
 
 /* Statements that the cluster signs for outside readers. */
 
-#define STATEMENT_MAX ((size_t)4 << 20) /* Size of a statement as text. */
+constexpr size_t STATEMENT_MAX = 4 << 20; /* Size of a statement as text. */
 
 struct signing_key;
 

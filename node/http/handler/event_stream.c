@@ -19,11 +19,12 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-#define LOOK_MS      250  /* Interval of checks if new entries were applied. */
-#define POLL_IDLE_MS 1000 /* Interval otherwise. */
-#define WAKE_MS      50 /* Changes wake a stream no more often, so a busy cluster sends batches. */
-#define KEEP_MS      10000
-#define STREAMS_MAX  SHARES_CAPACITY(200) /* Per worker. */
+constexpr int LOOK_MS = 250;       /* Interval of checks if new entries were applied. */
+constexpr int POLL_IDLE_MS = 1000; /* Interval otherwise. */
+constexpr int WAKE_MS =
+    50; /* Changes wake a stream no more often, so a busy cluster sends batches. */
+constexpr int KEEP_MS = 10000;
+#define STREAMS_MAX SHARES_CAPACITY(200) /* Per worker. */
 
 struct event_stream {
     struct exchange *exchange;

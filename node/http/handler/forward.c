@@ -28,10 +28,10 @@
 
 #include <stdlib.h>
 
-#define PROXY_FULL (512u * 1024)
+constexpr unsigned PROXY_FULL = 512 * 1024;
 /* The owner may read a large blob from slow disks before it answers, and limits its own waits;
  * probes detect if it is dead (node/core/peers/probe.c). */
-#define PROXY_IDLE_MS (60u * 60 * 1000)
+constexpr unsigned PROXY_IDLE_MS = 60 * 60 * 1000;
 
 struct proxy {
     struct exchange *exchange;

@@ -13,7 +13,7 @@
 
 struct exchange;
 
-#define PROXY_ANSWER_MAX (1024u * 1024)
+constexpr unsigned PROXY_ANSWER_MAX = 1024 * 1024;
 
 void proxy_to_owner(struct exchange *exchange, uint64_t owner);
 /* The same for a request that is not an upload. Does not wait for a restarting

@@ -8,8 +8,8 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 
-#define NAMING_MAX 10000u /* Manifests and references, to find one index. */
-#define TAGS_MAX   50u
+constexpr unsigned NAMING_MAX = 10000; /* Manifests and references, to find one index. */
+constexpr unsigned TAGS_MAX = 50;
 
 bool own_tags_add(struct catalog_txn *txn, struct bytes repository, const struct digest *digest,
                   json_t *list)

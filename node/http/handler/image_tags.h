@@ -15,7 +15,7 @@ struct digest;
 bool own_tags_add(struct catalog_txn *txn, struct bytes repository, const struct digest *digest,
                   json_t *list);
 /* Manifests and references that one answer may read to find indexes. */
-#define INDEXES_EXAMINED_MAX 100000u
+constexpr unsigned INDEXES_EXAMINED_MAX = 100000;
 /* The tags of a manifest. If an image of one platform has no tag of its own, a limited search looks
  * for an index that contains it: then the tags are those of the index, and *root is the index.
  * Otherwise *root is the image. left: the rest of INDEXES_EXAMINED_MAX, shared by all calls of an

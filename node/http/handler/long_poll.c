@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <uv.h>
 
-#define PROXY_LOOK_MS 50u
+constexpr unsigned PROXY_LOOK_MS = 50;
 
 struct poll {
     uv_timer_t timer;

@@ -16,8 +16,8 @@
 #include <stdlib.h>
 #include <uv.h>
 
-#define LOOK_MS   100
-#define SILENT_MS 3000 /* Members report every second. */
+constexpr int LOOK_MS = 100;
+constexpr int SILENT_MS = 3000; /* Members report every second. */
 
 struct away {
     uv_timer_t timer;

@@ -11,7 +11,7 @@ struct exchange;
 struct member_status;
 
 /* How long to wait for a member that is away, from its last report. */
-#define RESTART_WAIT_MS 30000
+constexpr int RESTART_WAIT_MS = 30000;
 /* In the answer to a ping: the member is leaving, but its port will stay open for a request that
  * is sent now. */
 #define FINISHING_UPLOADS_HEADER "X-Caisson-Finishing-Uploads"

@@ -30,11 +30,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define QUEUE_MAX    1024u
-#define RECENT_N     4096u
-#define RECENT_MS    (10u * 60 * 1000) /* Further pulls of a manifest are ignored for this long. */
-#define DELAY_MS     1000u  /* Time for this node's catalog to get the pulled manifest. */
-#define SEARCHED_MAX 50000u /* Manifests and references to search for a platform. */
+constexpr unsigned QUEUE_MAX = 1024;
+constexpr unsigned RECENT_N = 4096;
+constexpr unsigned RECENT_MS = 10 * 60 *
+                               1000; /* Further pulls of a manifest are ignored for this long. */
+constexpr unsigned DELAY_MS = 1000;  /* Time for this node's catalog to get the pulled manifest. */
+constexpr unsigned SEARCHED_MAX = 50000; /* Manifests and references to search for a platform. */
 
 struct pulled {
     struct list link;

@@ -39,9 +39,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define SETTLE_MS      30000 /* Time for the log to record the fetched content. */
-#define SETTLE_TICK_MS 100
-#define LINK_TICKS     10 /* Most links are recorded sooner. */
+constexpr int SETTLE_MS = 30000; /* Time for the log to record the fetched content. */
+constexpr int SETTLE_TICK_MS = 100;
+constexpr int LINK_TICKS = 10; /* Most links are recorded sooner. */
 
 static void manifest_next(struct image_fetch *fetch);
 static void blobs_next(struct image_fetch *fetch);

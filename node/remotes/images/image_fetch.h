@@ -25,7 +25,7 @@ struct worker;
 /* The fetch may be freed in it. */
 typedef void (*image_fetch_cb)(struct image_fetch *fetch);
 
-#define IMAGE_FETCH_SLOTS 4 /* Blobs at a time. */
+constexpr int IMAGE_FETCH_SLOTS = 4; /* Blobs at a time. */
 
 /* Kept by its owner until the callback. */
 struct image_fetch {

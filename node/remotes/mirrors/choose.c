@@ -15,9 +15,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define RETRY_MS (10ull * 60 * 1000) /* The longest pause after a failure. */
-#define WHOLE_MS (3600ull * 1000)    /* Between two checks of all attachments. */
-#define SPREAD   10u                 /* Checks come earlier by up to a tenth of the interval. */
+constexpr uint64_t RETRY_MS = 10 * 60 * 1000; /* The longest pause after a failure. */
+constexpr uint64_t WHOLE_MS = 3600 * 1000;    /* Between two checks of all attachments. */
+constexpr unsigned SPREAD = 10; /* Checks come earlier by up to a tenth of the interval. */
 
 /* --- tags ------------------------------------------------------------------------------------- */
 

@@ -32,12 +32,12 @@
  *
  *   tick --> find the first due repository of each mirror --> start its sync --> tick */
 
-#define TURN_MS  2000
-#define AGAIN_MS 500 /* After a check started or ended: there may be more. */
+constexpr int TURN_MS = 2000;
+constexpr int AGAIN_MS = 500; /* After a check started or ended: there may be more. */
 /* Checks at a time on this node: for all mirrors, and for those of one remote. Each fetches one
  * blob at a time, which leaves connections for clients (REGISTRY_BLOBS). */
-#define SYNCS_MAX         64u
-#define SYNCS_OF_A_REMOTE 4u
+constexpr unsigned SYNCS_MAX = 64;
+constexpr unsigned SYNCS_OF_A_REMOTE = 4;
 
 struct mirrors {
     struct worker *worker;

@@ -13,7 +13,7 @@
 #include <string.h>
 
 #define PREDICATE_TYPE "urn:caisson:promotion:v1"
-#define TOKENS_MAX     ((size_t)200000)
+constexpr size_t TOKENS_MAX = 200000;
 
 /* The signature covers the payload with its type, as defined by DSSE. */
 static bool is_signed(const json_t *envelope, struct bytes payload, struct read_receipt *out)

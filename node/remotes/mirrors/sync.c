@@ -43,8 +43,9 @@
 #include <string.h>
 #include <uv.h>
 
-#define FAILURES_MAX 3u    /* In a row. */
-#define BACKOFF_MS   60000 /* After the log refused a report, or the sync would start again. */
+constexpr unsigned FAILURES_MAX = 3; /* In a row. */
+constexpr int BACKOFF_MS =
+    60000; /* After the log refused a report, or the sync would start again. */
 
 enum step {
     STEP_LIST,

@@ -22,8 +22,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define RETRY_MS        5000 /* After a failure without a hint when to retry. */
-#define NO_REFERRERS_MS (UINT64_C(3600) * 1000)
+constexpr int RETRY_MS = 5000; /* After a failure without a hint when to retry. */
+constexpr uint64_t NO_REFERRERS_MS = 3600 * 1000;
 
 /* --- the beginning ---------------------------------------------------------------------------- */
 

@@ -8,9 +8,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define VALUES_MAX ((size_t)2000000)
+constexpr size_t VALUES_MAX = 2000000;
 /* Bytes. A node parses a page on its loop, where it cannot wait for memory. */
-#define TREE_MAX ((size_t)96 * 1024 * 1024)
+constexpr size_t TREE_MAX = 96 * 1024 * 1024;
 
 /* Append url to out, with "name=" as its last parameter. Returns the value that it had. */
 static struct bytes move_to_end(const char *url, const char *name, struct buffer *out)

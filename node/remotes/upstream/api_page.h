@@ -8,8 +8,8 @@
 
 /* Reads a page of a product's JSON API, and finds the next one. Pure. */
 
-#define API_PAGE_MAX  ((size_t)16 * 1024 * 1024)
-#define API_PAGES_MAX 100000u /* A list with more does not end. */
+constexpr size_t API_PAGE_MAX = 16 * 1024 * 1024;
+constexpr unsigned API_PAGES_MAX = 100000; /* A list with more does not end. */
 
 /* The form of an API's pages. A Link header to the next page counts in all forms. */
 struct page_form {

@@ -9,7 +9,7 @@
 /* Why the registry refused a token (RFC 6750, 3.1). */
 enum challenge_error { CHALLENGE_NO_ERROR, CHALLENGE_INVALID_TOKEN, CHALLENGE_INSUFFICIENT_SCOPE };
 
-#define CHALLENGE_SCOPE_MAX 384
+constexpr int CHALLENGE_SCOPE_MAX = 384;
 
 struct challenge {
     bool has_basic;

@@ -10,7 +10,7 @@
 
 /* Facts about the APIs with which products name untagged images, and the times of pushes. Pure. */
 
-#define IMAGE_TIMES_MAX 2
+constexpr int IMAGE_TIMES_MAX = 2;
 
 /* Called for each tag of an image, or once with NULL if it has none. pushed_ms: since 1970; 0:
  * unknown. False ends the list. */

@@ -60,7 +60,7 @@ static const struct list_api apis[] = {
      .field = "key",
      .each = &artifactory_repository},
 };
-#define N_APIS (sizeof apis / sizeof apis[0])
+constexpr size_t N_APIS = sizeof apis / sizeof apis[0];
 
 const struct list_api *list_api_at(size_t i)
 {

@@ -18,10 +18,10 @@
 #include <string.h>
 
 /* In a page. Pages are parsed on the loop, which blocks other requests. */
-#define VALUES_MAX   ((size_t)500000)
-#define PAGE_ITEMS   1000u                        /* As in transfer_url(). */
-#define TAG_PAGE_MAX ((size_t)1024 * 1024 * 1024) /* Ends a page that never would. */
-#define STARTS_MAX   5u
+constexpr size_t VALUES_MAX = 500000;
+constexpr unsigned PAGE_ITEMS = 1000;               /* As in transfer_url(). */
+constexpr size_t TAG_PAGE_MAX = 1024 * 1024 * 1024; /* Ends a page that never would. */
+constexpr unsigned STARTS_MAX = 5;
 
 /* --- items ------------------------------------------------------------------------------------ */
 

@@ -6,7 +6,7 @@
 
 /* URLs that a registry redirects to. Pure: nothing is looked up. */
 
-#define LOCATION_MAX ((size_t)16 * 1024) /* Signed URLs of object stores have a few KiB. */
+constexpr size_t LOCATION_MAX = 16 * 1024; /* Signed URLs of object stores have a few KiB. */
 
 /* Are scheme, host and port the same? Only then may a login be sent. */
 bool location_is_same_origin(const char *a, const char *b);
@@ -32,7 +32,7 @@ struct location_parts {
 };
 struct location_parts location_split(const char *url);
 /* The host and port of a URL for people: "cdn.example", "10.0.0.1:5000". */
-#define LOCATION_HOST_MAX 280
+constexpr int LOCATION_HOST_MAX = 280;
 void location_host(const char *url, char out[LOCATION_HOST_MAX]);
 /* Is the URL's host in the list, "a.example a.example:5000 .b.example"? An entry with a port only
  * matches this port; an entry with a leading dot matches all subdomains. */

@@ -28,13 +28,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define ANSWER_MAX        ((size_t)64 * 1024)
-#define AUTHORIZATION_MAX ((size_t)48 * 1024)
-#define TOKENS_MAX        1024u /* The most cached tokens for one registry. */
-#define HOPS_MAX          5u    /* Redirects of a token service. */
-#define LIFE_S            60    /* Default lifetime of a token. */
-#define LIFE_MAX_S        (24 * 3600)
-#define BASIC_MS (UINT64_C(600) * 1000) /* Then read the file again, which may have changed. */
+constexpr size_t ANSWER_MAX = 64 * 1024;
+constexpr size_t AUTHORIZATION_MAX = 48 * 1024;
+constexpr unsigned TOKENS_MAX = 1024; /* The most cached tokens for one registry. */
+constexpr unsigned HOPS_MAX = 5;      /* Redirects of a token service. */
+constexpr int LIFE_S = 60;            /* Default lifetime of a token. */
+constexpr int LIFE_MAX_S = 24 * 3600;
+constexpr uint64_t BASIC_MS = 600 * 1000; /* Then read the file again, which may have changed. */
 
 enum step { STEP_IDLE, STEP_NOTED, STEP_SOURCE, STEP_SERVICE };
 

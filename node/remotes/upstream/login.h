@@ -15,7 +15,7 @@ struct challenge;
 struct registry;
 struct upstream;
 
-#define LOGIN_MAX ((size_t)16 * 1024) /* user:password; those of cloud providers are long. */
+constexpr size_t LOGIN_MAX = 16 * 1024; /* user:password; those of cloud providers are long. */
 /* Used instead of a repository. */
 #define LOGIN_CATALOG    ""   /* For the list of repositories. */
 #define LOGIN_PLAIN      "."  /* A token without a scope. */

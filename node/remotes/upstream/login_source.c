@@ -13,8 +13,8 @@
 
 #include <stdio.h>
 
-#define KEEP_MS   (UINT64_C(10) * 60 * 1000)
-#define PATH_SIZE 1024
+constexpr uint64_t KEEP_MS = 10 * 60 * 1000;
+constexpr int PATH_SIZE = 1024;
 
 /* Check the form of a login. ERROR_INVALID. name: of its file, for the reason. */
 static enum error login_source_check(struct bytes text, const char *name, struct reason *why)

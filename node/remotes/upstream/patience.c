@@ -5,11 +5,11 @@
 #include "node/remotes/upstream/private.h"
 #include "node/remotes/upstream/transfer.h"
 
-#define FAILURES_MAX 5u /* Waits after failures, each twice as long: 15 s together. */
-#define WAIT_MAX_MS  (UINT64_C(15) * 60 * 1000)
+constexpr unsigned FAILURES_MAX = 5; /* Waits after failures, each twice as long: 15 s together. */
+constexpr uint64_t WAIT_MAX_MS = 15 * 60 * 1000;
 /* The limit for all waits together while there is no progress. */
-#define LIMIT_MAX_MS (UINT64_C(60) * 60 * 1000)
-#define SAID_MS      3000u /* Longer waits are announced. */
+constexpr uint64_t LIMIT_MAX_MS = 60 * 60 * 1000;
+constexpr unsigned SAID_MS = 3000; /* Longer waits are announced. */
 
 /* No answer, half of one, or a server's error that may pass. */
 static bool is_outage(const struct upstream_transfer *transfer)

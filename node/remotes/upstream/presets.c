@@ -74,7 +74,7 @@ static const struct preset presets[] = {
      .admits_unknown = true},
     {.name = "generic", .hosts = "", .serves = "", .auth_hosts = "", .content_hosts = ""},
 };
-#define N_PRESETS (sizeof presets / sizeof presets[0])
+constexpr size_t N_PRESETS = sizeof presets / sizeof presets[0];
 
 const struct preset *preset_at(size_t i)
 {

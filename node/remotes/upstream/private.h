@@ -21,7 +21,7 @@
  *   patience.c     the waits of commands
  *   challenge.c, link.c, location.c, api_page.c, presets.c, reply.c, tag_page.c: pure */
 
-#define UPSTREAM_TICK_MS 250
+constexpr int UPSTREAM_TICK_MS = 250;
 
 struct list_limits {
     size_t bytes, tags;

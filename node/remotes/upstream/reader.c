@@ -17,7 +17,7 @@
 #include <stdlib.h>
 #include <uv.h>
 
-#define CONNECTIONS 32L /* Kept open between requests. */
+constexpr long CONNECTIONS = 32; /* Kept open between requests. */
 
 /* --- calls ------------------------------------------------------------------------------------ */
 

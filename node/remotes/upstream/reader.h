@@ -62,7 +62,7 @@ void reader_answer_release(struct reader_answer *answer);
 enum error reader_pages(struct reader *reader, const struct api_ask *ask,
                         bool (*visit)(void *data, json_t *item), void *data, struct reason *why);
 /* Copy the URL of the token service that the registry has named; "": none yet. */
-#define READER_REALM_MAX 1024
+constexpr int READER_REALM_MAX = 1024;
 void reader_realm(struct reader *reader, char out[READER_REALM_MAX]);
 
 #endif

@@ -14,9 +14,9 @@
 #include <string.h>
 
 /* The request pauses when a blob's buffer holds this much. */
-#define FULL_BYTES  ((size_t)384 * 1024)
-#define WORTH_BYTES ((size_t)128 * 1024) /* Fewer wake the caller only after SLOW_NS. */
-#define SLOW_NS     (UINT64_C(200) * 1000 * 1000)
+constexpr size_t FULL_BYTES = 384 * 1024;
+constexpr size_t WORTH_BYTES = 128 * 1024; /* Fewer wake the caller only after SLOW_NS. */
+constexpr uint64_t SLOW_NS = 200 * 1000 * 1000;
 
 struct reader_blob {
     struct reader_call call;

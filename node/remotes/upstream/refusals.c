@@ -17,7 +17,7 @@
 #include <stdio.h>
 
 /* The most logins for one request, if each challenge asks for another scope. */
-#define LOGINS_MAX 3u
+constexpr unsigned LOGINS_MAX = 3;
 
 /* --- not there, or refused -------------------------------------------------------------------- */
 

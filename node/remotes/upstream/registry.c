@@ -22,12 +22,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LIMIT_SHORT    4u  /* The longest short pause, as a multiple of the first one. */
-#define LIMIT_GROWTH   20u /* The same for long pauses. */
-#define LIMIT_MAX_MS   (UINT64_C(3600) * 1000)
-#define RATE_AHEAD_US  (UINT64_C(2000) * UPSTREAM_TICK_MS)
-#define AUTH_HOSTS_MAX ((size_t)32 * 1024)
-#define OPEN_MS        (UINT64_C(3600) * 1000) /* How long a success proves that the login works. */
+constexpr unsigned LIMIT_SHORT = 4;   /* The longest short pause, as a multiple of the first one. */
+constexpr unsigned LIMIT_GROWTH = 20; /* The same for long pauses. */
+constexpr uint64_t LIMIT_MAX_MS = 3600 * 1000;
+constexpr uint64_t RATE_AHEAD_US = UINT64_C(2000) * UPSTREAM_TICK_MS;
+constexpr size_t AUTH_HOSTS_MAX = 32 * 1024;
+constexpr uint64_t OPEN_MS = 3600 * 1000; /* How long a success proves that the login works. */
 
 /* --- settings --------------------------------------------------------------------------------- */
 

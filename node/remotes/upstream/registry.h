@@ -24,9 +24,9 @@ enum registry_class { REGISTRY_DOCUMENTS, REGISTRY_SMALL_BLOBS, REGISTRY_BLOBS, 
 
 /* For one account. A few more are kept for the others (base/shares.h). */
 #define REGISTRY_CONNECTIONS(which) ((which) == REGISTRY_BLOBS ? 64u : 8u)
-#define REGISTRY_FAILURES           5u /* Consecutive failures before a pause. */
+constexpr unsigned REGISTRY_FAILURES = 5; /* Consecutive failures before a pause. */
 /* Requests wait for the end of a pause after 429 that is at most this long. */
-#define REGISTRY_SHORT_MS 3000u
+constexpr unsigned REGISTRY_SHORT_MS = 3000;
 /* An additional kind of request, with its own limits. */
 #define REGISTRY_LOGINS ((enum upstream_kind)UPSTREAM_KINDS)
 

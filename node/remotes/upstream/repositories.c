@@ -25,7 +25,7 @@
 #include <string.h>
 #include <strings.h>
 
-#define TOLD_MAX     ((size_t)4096)
+constexpr size_t TOLD_MAX = 4096;
 #define PAGE_OF_1000 BYTES_LITERAL("?n=1000")
 
 struct listing {

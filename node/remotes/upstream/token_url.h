@@ -5,7 +5,7 @@
 
 struct challenge;
 
-#define TOKEN_SCOPE_MAX 4096
+constexpr int TOKEN_SCOPE_MAX = 4096;
 
 /* The scope that a token has unless the registry asks for more. */
 void token_usual_scope(const char *repository, char out[TOKEN_SCOPE_MAX]);

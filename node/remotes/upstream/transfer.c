@@ -22,11 +22,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define QUEUE_RETRY_MS 5000
+constexpr int QUEUE_RETRY_MS = 5000;
 /* How long a request waits for an upstream that limits requests: if nothing gets through, and if
  * something does. */
-#define STUCK_MS    5000u
-#define PATIENCE_MS 15000u
+constexpr unsigned STUCK_MS = 5000;
+constexpr unsigned PATIENCE_MS = 15000;
 #define ACCEPT_MANIFEST                                                                            \
     "Accept: application/vnd.oci.image.index.v1+json, "                                            \
     "application/vnd.docker.distribution.manifest.list.v2+json, "                                  \

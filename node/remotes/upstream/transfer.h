@@ -26,8 +26,8 @@ struct listing;
 struct page_form;
 struct registry;
 
-#define TRANSFER_HOPS  5u /* Redirects of one request. */
-#define TRANSFER_TRIES 5u /* Consecutive tries without any data. */
+constexpr unsigned TRANSFER_HOPS = 5;  /* Redirects of one request. */
+constexpr unsigned TRANSFER_TRIES = 5; /* Consecutive tries without any data. */
 
 enum transfer_step {
     TRANSFER_NOTED,   /* upstream_start() was called. */

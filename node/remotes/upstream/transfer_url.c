@@ -8,7 +8,7 @@
 
 #include <string.h>
 
-#define URL_MAX ((size_t)4096)
+constexpr size_t URL_MAX = 4096;
 
 /* For registries without the API, the referrers of "sha256:ab..." are at the tag "sha256-ab...",
  * with at most 32 and 64 characters of the two parts. */

@@ -24,10 +24,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SILENT_MS         3000 /* Without an answer: clients should get a cached copy instead. */
-#define COMMAND_LIST_MAX  ((size_t)128 * 1024 * 1024)
-#define COMMAND_NAMES_MAX ((size_t)2000000) /* Short names cost more than their bytes. */
-#define RECENT_MS         (UINT64_C(3600) * 1000)
+constexpr int SILENT_MS = 3000; /* Without an answer: clients should get a cached copy instead. */
+constexpr size_t COMMAND_LIST_MAX = 128 * 1024 * 1024;
+constexpr size_t COMMAND_NAMES_MAX = 2000000; /* Short names cost more than their bytes. */
+constexpr uint64_t RECENT_MS = 3600 * 1000;
 
 /* --- events of the loop ----------------------------------------------------------------------- */
 

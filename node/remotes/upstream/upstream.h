@@ -26,12 +26,12 @@ struct upstream_request;
 struct upstream_transfer;
 struct worker;
 
-#define UPSTREAM_MANIFEST_MAX ((size_t)4 * 1024 * 1024)
+constexpr size_t UPSTREAM_MANIFEST_MAX = 4 * 1024 * 1024;
 /* The size limit for all pages of a list together, in bytes. */
-#define UPSTREAM_LIST_MAX  ((size_t)8 * 1024 * 1024)
-#define UPSTREAM_TAGS_MAX  500000 /* The most tags in one list. */
-#define UPSTREAM_PAGES_MAX 10000  /* The most pages in one list. */
-#define UPSTREAM_TYPE_MAX  128
+constexpr size_t UPSTREAM_LIST_MAX = 8 * 1024 * 1024;
+constexpr int UPSTREAM_TAGS_MAX = 500000; /* The most tags in one list. */
+constexpr int UPSTREAM_PAGES_MAX = 10000; /* The most pages in one list. */
+constexpr int UPSTREAM_TYPE_MAX = 128;
 
 enum upstream_kind {
     /* The digest of the tag (or digest), by HEAD, which does not count as a pull. */

@@ -17,7 +17,7 @@
 /* The page is one document for all its views. Nothing in it is secret: it gets all data from the
  * API, with the reader's login. */
 
-#define POLICY_MAX 1024
+constexpr int POLICY_MAX = 1024;
 
 static struct buffer policy;
 static char etag[DIGEST_TEXT_MAX]; /* Weak: one for both encodings. */

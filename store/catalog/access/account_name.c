@@ -12,8 +12,8 @@
 #include <string.h>
 #include <strings.h>
 
-#define ESCAPE    '~'
-#define HASH_SIZE 10 /* Bytes: too many to find a text for somebody else's name. */
+constexpr char ESCAPE = '~';
+constexpr int HASH_SIZE = 10; /* Bytes: too many to find a text for somebody else's name. */
 
 static bool is_alphanumeric(uint8_t byte)
 {

@@ -12,10 +12,10 @@
  * accounts with other punctuation, and longer ones. Those stay valid wherever an account is named.
  * No name has a ':' or a '/', which mark "group:web", "node/1" and "remote/hub". */
 
-#define ACCOUNT_NAME_PLAIN_MAX 64
-#define ACCOUNT_NAME_MAX       128
+constexpr int ACCOUNT_NAME_PLAIN_MAX = 64;
+constexpr int ACCOUNT_NAME_MAX = 128;
 /* Bytes of the name that somebody logs in with: a uid of LDAP has up to 256 characters. */
-#define ACCOUNT_TYPED_MAX 768
+constexpr int ACCOUNT_TYPED_MAX = 768;
 
 /* 1 to ACCOUNT_NAME_MAX printable bytes without ':', '/' and space: what the catalog stores.
  * Commands of the log depend on this, so a change needs a feature level. */

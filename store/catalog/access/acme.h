@@ -12,9 +12,9 @@ struct command_id;
 
 enum acme_part : uint8_t { ACME_ACCOUNT, ACME_CERTIFICATE };
 
-#define ACME_TEXT_MAX   ((size_t)64 * 1024)
-#define ACME_KEY_MAX    4096u
-#define ACME_SOURCE_MAX 256u
+constexpr size_t ACME_TEXT_MAX = 64 * 1024;
+constexpr unsigned ACME_KEY_MAX = 4096;
+constexpr unsigned ACME_SOURCE_MAX = 256;
 
 struct acme_record {
     struct bytes text;   /* Thumbprint of the account's key; the certificate and its chain, PEM. */

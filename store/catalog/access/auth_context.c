@@ -21,7 +21,7 @@
 
 #include <string.h>
 
-#define AUTH_CONTEXT_FIELDS 10
+constexpr int AUTH_CONTEXT_FIELDS = 10;
 
 void user_mark(const struct user_record *user, uint8_t mark[USER_MARK_SIZE])
 {

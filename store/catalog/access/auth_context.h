@@ -16,10 +16,10 @@
 struct catalog_txn;
 struct user_record;
 
-#define USER_MARK_SIZE          8u
-#define AUTH_CONTEXT_RIGHTS_MAX ((size_t)256 * 1024)
-#define AUTH_CONTEXT_NAMES_MAX  ((size_t)224 * 1024)
-#define AUTH_CONTEXT_SIZE_MAX   (AUTH_CONTEXT_RIGHTS_MAX + AUTH_CONTEXT_NAMES_MAX + 1024)
+constexpr unsigned USER_MARK_SIZE = 8;
+constexpr size_t AUTH_CONTEXT_RIGHTS_MAX = 256 * 1024;
+constexpr size_t AUTH_CONTEXT_NAMES_MAX = 224 * 1024;
+constexpr size_t AUTH_CONTEXT_SIZE_MAX = AUTH_CONTEXT_RIGHTS_MAX + AUTH_CONTEXT_NAMES_MAX + 1024;
 
 /* What must stay true for a login to count. It holds no secret. Members that are zero demand
  * nothing; the account must exist in any case, and must not be blocked. */

@@ -22,7 +22,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define PEM_MAX (16u * 1024)
+constexpr unsigned PEM_MAX = 16 * 1024;
 
 /* --- records ---------------------------------------------------------------------------------- */
 

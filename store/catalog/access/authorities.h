@@ -20,7 +20,7 @@ struct command_context;
 struct command_id;
 
 /* A further one pushes out the oldest. The change is refused while a member needs that one. */
-#define FORMER_CAS_MAX 4u
+constexpr unsigned FORMER_CAS_MAX = 4;
 
 struct former_ca {
     uint64_t index;           /* The index of the log entry that replaced this CA. */

@@ -12,7 +12,7 @@ struct catalog_txn;
 struct command_id;
 struct external_identity;
 
-#define CONFIRMATION_TOKEN_SIZE (16u * 1024)
+constexpr unsigned CONFIRMATION_TOKEN_SIZE = 16 * 1024;
 
 struct confirmation {
     struct bytes token; /* Sealed (node/core/cluster_seal.h); empty: none. */
@@ -33,7 +33,7 @@ enum confirmation_event : uint8_t {
     CONFIRMATION_EVENTS
 };
 
-#define CONFIRMATION_ANY UINT64_MAX
+constexpr uint64_t CONFIRMATION_ANY = UINT64_MAX;
 
 struct confirmation_news {
     enum confirmation_event event;

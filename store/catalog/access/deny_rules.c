@@ -18,7 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define KEPT_MAX 128u /* As many deny rules as the API accepts for one user. */
+constexpr unsigned KEPT_MAX = 128; /* As many deny rules as the API accepts for one user. */
 
 /* --- renaming --------------------------------------------------------------------------------- */
 

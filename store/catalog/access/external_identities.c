@@ -23,7 +23,7 @@
 
 #include <string.h>
 
-#define GROUPS_SIZE ((size_t)EXTERNAL_CLAIMED_MAX * EXTERNAL_GROUP_SIZE)
+constexpr size_t GROUPS_SIZE = (size_t)EXTERNAL_CLAIMED_MAX * EXTERNAL_GROUP_SIZE;
 
 /* --- records ---------------------------------------------------------------------------------- */
 

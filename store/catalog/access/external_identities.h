@@ -20,11 +20,13 @@ struct command_id;
 struct names;
 struct outcome;
 
-#define EXTERNAL_ID_MAX      200u /* Bytes of an id; its form depends on the kind of provider. */
-#define EXTERNAL_GROUP_SIZE  16u
-#define EXTERNAL_GROUPS_MAX  256u  /* Mapped groups of one person in outside.check. */
-#define EXTERNAL_CLAIMED_MAX 1000u /* In other commands, from LEVEL_7 on: all there can be. */
-#define EXTERNAL_CHECK_MAX   100u  /* People in one outside.check. */
+constexpr unsigned EXTERNAL_ID_MAX =
+    200; /* Bytes of an id; its form depends on the kind of provider. */
+constexpr unsigned EXTERNAL_GROUP_SIZE = 16;
+constexpr unsigned EXTERNAL_GROUPS_MAX = 256; /* Mapped groups of one person in outside.check. */
+constexpr unsigned EXTERNAL_CLAIMED_MAX =
+    1000; /* In other commands, from LEVEL_7 on: all there can be. */
+constexpr unsigned EXTERNAL_CHECK_MAX = 100; /* People in one outside.check. */
 
 /* A person as the provider describes them. */
 struct external_identity {

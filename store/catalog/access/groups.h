@@ -13,18 +13,19 @@ struct command_context;
 struct command_id;
 struct names;
 
-#define SUBJECT_ANONYMOUS  "anonymous"
-#define SUBJECT_GROUP      "group:"
-#define SUBJECT_MAX        140
-#define GROUP_NAME_MAX     128
-#define GROUP_MEMBERS_MAX  10000u
-#define GROUP_MEMBERS_SIZE (128u * 1024) /* The size limit for the packed list of members. */
-#define GROUP_DEPTH_MAX    8u            /* Groups in groups. */
+#define SUBJECT_ANONYMOUS "anonymous"
+#define SUBJECT_GROUP     "group:"
+constexpr int SUBJECT_MAX = 140;
+constexpr int GROUP_NAME_MAX = 128;
+constexpr unsigned GROUP_MEMBERS_MAX = 10000;
+constexpr unsigned GROUP_MEMBERS_SIZE = 128 *
+                                        1024; /* The size limit for the packed list of members. */
+constexpr unsigned GROUP_DEPTH_MAX = 8;       /* Groups in groups. */
 /* Groups that list the same member directly: removing it rewrites all their lists in one
  * command. */
-#define GROUPS_OF_MAX 64u
+constexpr unsigned GROUPS_OF_MAX = 64;
 /* Memberships of groups in groups, in the whole cluster: a decision may have to follow them all. */
-#define GROUPS_NESTED_MAX 1000u
+constexpr unsigned GROUPS_NESTED_MAX = 1000;
 
 struct group_record {
     struct bytes name;    /* Or SUBJECT_ANONYMOUS: a record without members. */

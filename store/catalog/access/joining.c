@@ -20,7 +20,7 @@
 #include "store/catalog/sites.h"
 #include "store/catalog/table.h"
 
-#define TOKENS_MAX 100
+constexpr int TOKENS_MAX = 100;
 
 /* --- adding and removing members ------------------------------------------------------------- */
 

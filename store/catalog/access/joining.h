@@ -54,8 +54,8 @@ struct join_token_record {
 bool join_token_counts(struct catalog_txn *txn, const struct join_token_record *token,
                        uint64_t now_ms);
 
-#define JOIN_TOKEN_SHA256_SIZE 32
-#define JOIN_TOKEN_ID_SIZE     12 /* Hex digits. */
+constexpr int JOIN_TOKEN_SHA256_SIZE = 32;
+constexpr int JOIN_TOKEN_ID_SIZE = 12; /* Hex digits. */
 
 /* The name of a token in lists: the start of its hash, which lets nobody join. */
 void join_token_id(struct bytes sha256, char id[JOIN_TOKEN_ID_SIZE + 1]);

@@ -13,12 +13,12 @@
 struct command_context;
 struct command_id;
 
-#define KEY_HASH_SIZE   32u
-#define KEY_LABEL_MAX   64u
-#define KEY_NAME_MAX    193u                       /* OWNER@LABEL. */
-#define KEY_LIFE_MAX    (30ull * 24 * 3600 * 1000) /* Milliseconds. */
-#define KEY_LIMITS_SIZE 8192u
-#define KEYS_MAX        50u /* The most keys of one owner. */
+constexpr unsigned KEY_HASH_SIZE = 32;
+constexpr unsigned KEY_LABEL_MAX = 64;
+constexpr unsigned KEY_NAME_MAX = 193;                      /* OWNER@LABEL. */
+constexpr uint64_t KEY_LIFE_MAX = 30ull * 24 * 3600 * 1000; /* Milliseconds. */
+constexpr unsigned KEY_LIMITS_SIZE = 8192;
+constexpr unsigned KEYS_MAX = 50; /* The most keys of one owner. */
 
 struct login_key {
     struct bytes hash; /* SHA-256 of the key's text. */

@@ -11,9 +11,9 @@
 
 struct command_id;
 
-#define KNOWN_KEYS_MAX     100u
-#define KNOWN_KEY_SIZE     32u
-#define KNOWN_KEY_NAME_MAX 64u
+constexpr unsigned KNOWN_KEYS_MAX = 100;
+constexpr unsigned KNOWN_KEY_SIZE = 32;
+constexpr unsigned KNOWN_KEY_NAME_MAX = 64;
 
 struct known_key {
     struct bytes name, key;

@@ -13,8 +13,8 @@ struct command_id;
 struct group_record;
 struct names;
 
-#define MAPPINGS_MAX      1000u
-#define MAPPING_VALUE_MAX 1024u /* A DN, or the value of a claim. */
+constexpr unsigned MAPPINGS_MAX = 1000;
+constexpr unsigned MAPPING_VALUE_MAX = 1024; /* A DN, or the value of a claim. */
 
 /* An external group whose members are in a group of this cluster. */
 struct mapping {

@@ -16,7 +16,8 @@
 #include "store/catalog/command.h"
 #include "store/catalog/table.h"
 
-#define EVERYTHING_SIZE (PROVIDER_SETTINGS_SIZE + PROVIDER_SECRET_SIZE + PROVIDER_KEYS_SIZE + 256u)
+constexpr unsigned EVERYTHING_SIZE = PROVIDER_SETTINGS_SIZE + PROVIDER_SECRET_SIZE +
+                                     PROVIDER_KEYS_SIZE + 256u;
 
 /* --- records ---------------------------------------------------------------------------------- */
 

@@ -19,11 +19,11 @@ enum provider_state : uint8_t {
     PROVIDER_LOST = 2    /* Silent for so long that its groups no longer count. */
 };
 
-#define PROVIDERS_MAX          32u
-#define PROVIDER_NAME_MAX      64u
-#define PROVIDER_SETTINGS_SIZE (16u * 1024)
-#define PROVIDER_SECRET_SIZE   (4u * 1024)
-#define PROVIDER_KEYS_SIZE     (64u * 1024)
+constexpr unsigned PROVIDERS_MAX = 32;
+constexpr unsigned PROVIDER_NAME_MAX = 64;
+constexpr unsigned PROVIDER_SETTINGS_SIZE = 16 * 1024;
+constexpr unsigned PROVIDER_SECRET_SIZE = 4 * 1024;
+constexpr unsigned PROVIDER_KEYS_SIZE = 64 * 1024;
 
 struct identity_provider {
     struct bytes name;

@@ -8,7 +8,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
 
-#define GRANT_MAX (ACTIONS_ALL | GRANT_DENIES | GRANT_LOCAL)
+constexpr unsigned GRANT_MAX = ACTIONS_ALL | GRANT_DENIES | GRANT_LOCAL;
 
 /* Read the next grant if it has the most common encoding, which takes a fifth of the time: a
  * decision may read hundreds of grants. False: nothing was read. */

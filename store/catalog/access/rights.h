@@ -41,17 +41,19 @@ enum action {
     X("audit", ACTION_AUDIT)                                                                       \
     X("lease", ACTION_LEASE)
 
-#define ACTIONS_FIRST (ACTION_PULL | ACTION_PUSH | ACTION_APPROVE | ACTION_ADMIN)
-#define ACTIONS_PUSH  (ACTION_ADD | ACTION_RETAG | ACTION_DELETE | ACTION_ATTACH | ACTION_PROMOTE)
-#define ACTIONS_ALL   (ACTIONS_FIRST | ACTIONS_PUSH | ACTION_AUDIT | ACTION_LEASE)
+constexpr int ACTIONS_FIRST = ACTION_PULL | ACTION_PUSH | ACTION_APPROVE | ACTION_ADMIN;
+constexpr int ACTIONS_PUSH = ACTION_ADD | ACTION_RETAG | ACTION_DELETE | ACTION_ATTACH |
+                             ACTION_PROMOTE;
+constexpr int ACTIONS_ALL = ACTIONS_FIRST | ACTIONS_PUSH | ACTION_AUDIT | ACTION_LEASE;
 /* Each of them needs content to be uploaded first. */
-#define ACTIONS_UPLOAD (ACTION_ADD | ACTION_RETAG | ACTION_ATTACH)
+constexpr int ACTIONS_UPLOAD = ACTION_ADD | ACTION_RETAG | ACTION_ATTACH;
 
 /* Flags of a packed grant, in addition to its actions. */
-#define GRANT_DENIES 1024u /* The actions are refused, even if another grant allows them. */
+constexpr unsigned GRANT_DENIES =
+    1024; /* The actions are refused, even if another grant allows them. */
 /* "*" matches only repositories. Without this flag, as in grants stored before LEVEL_3, it
  * also matches the cluster itself. */
-#define GRANT_LOCAL 2048u
+constexpr unsigned GRANT_LOCAL = 2048;
 
 struct rights {
     unsigned allowed, denied; /* enum action, or-ed. */
@@ -59,8 +61,9 @@ struct rights {
     bool is_known;            /* Set by subject_rights(): the subject exists. */
 };
 
-#define GRANTS_SIZE_MAX (64u * 1024) /* The size limit for a packed list of grants, in bytes. */
-#define NO_GRANTS       BYTES_LITERAL("\x90")
+constexpr unsigned GRANTS_SIZE_MAX =
+    64 * 1024; /* The size limit for a packed list of grants, in bytes. */
+#define NO_GRANTS BYTES_LITERAL("\x90")
 
 struct grant {
     struct bytes glob;

@@ -20,7 +20,7 @@
 
 #include <string.h>
 
-#define HASHES_SIZE ((size_t)ROBOT_KEYS_MAX * ROBOT_KEY_HASH_SIZE)
+constexpr size_t HASHES_SIZE = (size_t)ROBOT_KEYS_MAX * ROBOT_KEY_HASH_SIZE;
 
 /* --- records ---------------------------------------------------------------------------------- */
 

@@ -16,10 +16,10 @@ struct outcome;
 struct user_fields;
 struct user_record;
 
-#define ROBOT_KEYS_MAX      8
-#define ROBOT_KEY_HASH_SIZE 32
-#define ROBOT_KEY_NAME_MAX  16
-#define ROBOT_KEY_LIFE_MAX  (3650ull * 24 * 3600 * 1000)
+constexpr int ROBOT_KEYS_MAX = 8;
+constexpr int ROBOT_KEY_HASH_SIZE = 32;
+constexpr int ROBOT_KEY_NAME_MAX = 16;
+constexpr uint64_t ROBOT_KEY_LIFE_MAX = 3650ull * 24 * 3600 * 1000;
 
 struct robot_key {
     struct bytes hash;         /* SHA-256 of the key's text. */

@@ -16,7 +16,7 @@
 
 /* The most old ids that one command removes: more than the one it adds, so that the table
  * shrinks. */
-#define REMOVED_MAX 4
+constexpr int REMOVED_MAX = 4;
 
 bool catalog_session_has_ended(struct catalog_txn *txn, struct bytes session)
 {

@@ -10,8 +10,8 @@
 struct catalog_txn;
 struct command_id;
 
-#define SESSION_ID_SIZE 16u
-#define SESSION_MOST_MS (7ull * 24 * 3600 * 1000)
+constexpr unsigned SESSION_ID_SIZE = 16;
+constexpr uint64_t SESSION_MOST_MS = 7 * 24 * 3600 * 1000;
 
 bool catalog_session_has_ended(struct catalog_txn *txn, struct bytes session);
 

@@ -12,9 +12,9 @@
 struct catalog_txn;
 struct command_id;
 
-#define TOKEN_KEY_SIZE    32 /* Ed25519, private and public. */
-#define TOKEN_KEY_MS      (24u * 3600 * 1000)
-#define TOKEN_KEY_LIFE_MS (2ull * TOKEN_KEY_MS)
+constexpr int TOKEN_KEY_SIZE = 32; /* Ed25519, private and public. */
+constexpr unsigned TOKEN_KEY_MS = 24 * 3600 * 1000;
+constexpr uint64_t TOKEN_KEY_LIFE_MS = 2ull * TOKEN_KEY_MS;
 
 struct token_key {
     uint64_t made_ms; /* Time of its command; identifies the key. */

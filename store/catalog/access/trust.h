@@ -14,10 +14,10 @@ struct command_id;
 struct outcome;
 struct user_record;
 
-#define TRUST_RULES_MAX   1000u
-#define TRUST_CLAIMS_SIZE (4u * 1024)
-#define TRUST_CLAIM_MAX   128u
-#define TRUST_LIFE_MAX    (6ull * 3600 * 1000)
+constexpr unsigned TRUST_RULES_MAX = 1000;
+constexpr unsigned TRUST_CLAIMS_SIZE = 4 * 1024;
+constexpr unsigned TRUST_CLAIM_MAX = 128;
+constexpr uint64_t TRUST_LIFE_MAX = 6 * 3600 * 1000;
 
 struct trust_rule {
     struct bytes name; /* The user's. */

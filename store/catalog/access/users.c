@@ -21,11 +21,11 @@
 #include "store/catalog/level.h"
 #include "store/catalog/table.h"
 
-#define USER_SALT_SIZE    16
-#define USER_HASH_SIZE    32
-#define USER_BINDINGS_MAX GRANTS_SIZE_MAX
-#define USER_FIELDS_FIRST 5
-#define PERSON_STEPS_MAX  16
+constexpr int USER_SALT_SIZE = 16;
+constexpr int USER_HASH_SIZE = 32;
+constexpr unsigned USER_BINDINGS_MAX = GRANTS_SIZE_MAX;
+constexpr int USER_FIELDS_FIRST = 5;
+constexpr int PERSON_STEPS_MAX = 16;
 
 unsigned user_actions(const struct user_record *user, struct bytes repository)
 {

@@ -26,11 +26,11 @@ struct user_record {
 
 /* From this feature level on, a new user does not inherit the decisions of a former one with the
  * same name. */
-#define ACCOUNT_LEVEL 3u
+constexpr unsigned ACCOUNT_LEVEL = 3;
 
 /* Revisions that no record has: see command_user_put(). */
-#define USER_ANY 0
-#define USER_NEW UINT64_MAX
+constexpr int USER_ANY = 0;
+constexpr uint64_t USER_NEW = UINT64_MAX;
 
 void user_fields_pack(struct buffer *out, const struct user_fields *user);
 void user_fields_unpack(struct unpacker *in, struct user_fields *out);

@@ -16,9 +16,9 @@
 
 /* TABLE_AUDIT: number -> [number, time_ms, index, actor, kind, pipeline, subject, details,
  * previous], and from LEVEL_3 on [..., from, object, before, after(, origin)]. */
-#define AUDIT_FIELDS_FIRST 9
-#define AUDIT_FIELDS       13
-#define AUDIT_RECORD_MAX   (3 * AUDIT_DETAILS_MAX + 8192)
+constexpr int AUDIT_FIELDS_FIRST = 9;
+constexpr int AUDIT_FIELDS = 13;
+constexpr unsigned AUDIT_RECORD_MAX = 3 * AUDIT_DETAILS_MAX + 8192;
 
 static struct table_key audit_key(uint64_t number)
 {

@@ -32,7 +32,7 @@ struct audit_record {
     struct bytes packed;        /* All of it as stored: what the next record has the SHA-256 of. */
 };
 
-#define AUDIT_DETAILS_MAX (512u * 1024)
+constexpr unsigned AUDIT_DETAILS_MAX = 512 * 1024;
 
 /* In apply. Takes ownership of details; NULL for none. Details over AUDIT_DETAILS_MAX are replaced
  * by "truncated". */

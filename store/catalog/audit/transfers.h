@@ -11,8 +11,8 @@ struct command_id;
 /* Numbers are in the log: append only. */
 enum transfer_kind : uint8_t { TRANSFER_EXPORT, TRANSFER_IMPORT, TRANSFER_RESTORE, TRANSFER_KINDS };
 
-#define TRANSFER_ITEMS_MAX 400u
-#define TRANSFER_TEXT_MAX  1024u
+constexpr unsigned TRANSFER_ITEMS_MAX = 400;
+constexpr unsigned TRANSFER_TEXT_MAX = 1024;
 
 struct transfer_note {
     enum transfer_kind kind;

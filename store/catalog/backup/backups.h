@@ -17,9 +17,9 @@
 struct catalog_txn;
 struct command_id;
 
-#define BACKUP_NAME_MAX 64u
-#define BACKUPS_MAX     16u /* At the same time. */
-#define BACKUP_FOR_MAX  (3600u * 1000)
+constexpr unsigned BACKUP_NAME_MAX = 64;
+constexpr unsigned BACKUPS_MAX = 16; /* At the same time. */
+constexpr unsigned BACKUP_FOR_MAX = 3600 * 1000;
 
 struct backup_record {
     struct bytes name, actor;

@@ -10,8 +10,8 @@
 
 struct catalog_txn;
 
-#define LINEAGE_ID_SIZE       33 /* A cluster's id and its NUL. */
-#define LINEAGE_ANCESTORS_MAX 32 /* Earlier ones are left out. */
+constexpr int LINEAGE_ID_SIZE = 33;       /* A cluster's id and its NUL. */
+constexpr int LINEAGE_ANCESTORS_MAX = 32; /* Earlier ones are left out. */
 
 struct ancestor {
     char cluster[LINEAGE_ID_SIZE];

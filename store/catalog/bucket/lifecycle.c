@@ -10,7 +10,7 @@
 #include "store/catalog/table.h"
 
 #define LIFECYCLE_KEY BYTES_LITERAL("bucket-lifecycle")
-#define RECORD_MAX    1024u
+constexpr unsigned RECORD_MAX = 1024;
 
 const char *lifecycle_finding_name(enum lifecycle_finding finding)
 {

@@ -9,8 +9,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define NUMBER_DIGITS 16u
-#define RANDOM_BITS   40u
+constexpr unsigned NUMBER_DIGITS = 16;
+constexpr unsigned RANDOM_BITS = 40;
 
 static uint64_t start_of(const char *cluster)
 {

@@ -22,7 +22,7 @@
 #include <stdio.h>
 
 /* More than S3 allows: sums of sizes must not wrap. */
-#define ADOPTED_SIZE_MAX (UINT64_C(1) << 46)
+constexpr uint64_t ADOPTED_SIZE_MAX = UINT64_C(1) << 46;
 
 /* --- counting --------------------------------------------------------------------------------- */
 
@@ -325,7 +325,7 @@ void apply_bucket_unreadable(const struct command_context *context, struct unpac
 
 /* --- bucket.gone: names, or for a prune [is over, of other clusters, objects, bytes] ---------- */
 
-#define PRUNE_ITEMS 4
+constexpr int PRUNE_ITEMS = 4;
 
 void command_bucket_prune(struct buffer *out, const struct command_id *id, struct bytes actor,
                           bool has_other_clusters, const struct blobs_count *deleted)

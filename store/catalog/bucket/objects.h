@@ -17,12 +17,12 @@
 struct bucket_record;
 struct command_id;
 
-#define OBJECTS_BATCH_MAX 256u /* Names in one command. */
+constexpr unsigned OBJECTS_BATCH_MAX = 256; /* Names in one command. */
 /* The leader abandons names that have been begun for longer. */
-#define OBJECT_BEGUN_MAX_MS (UINT64_C(24) * 3600 * 1000)
+constexpr uint64_t OBJECT_BEGUN_MAX_MS = 24 * 3600 * 1000;
 /* --- keys ------------------------------------------------------------------------------------- */
 
-#define OBJECT_KEY_MAX     512 /* With the NUL, and with room for OBJECT_SUMS_SUFFIX. */
+constexpr int OBJECT_KEY_MAX = 512; /* With the NUL, and with room for OBJECT_SUMS_SUFFIX. */
 #define OBJECT_SUMS_SUFFIX ".sums"
 
 /* The number for a new name: the first 6 hex digits of the cluster's id, and 40 of the random bits.

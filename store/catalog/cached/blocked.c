@@ -21,7 +21,7 @@
 #include "store/catalog/table.h"
 
 /* The most repositories that one command removes the digest from. */
-#define DROP_REPOSITORIES_MAX 100u
+constexpr unsigned DROP_REPOSITORIES_MAX = 100;
 
 void blocked_unpack(struct bytes key, struct bytes value, struct blocked *out)
 {

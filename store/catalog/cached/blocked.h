@@ -13,7 +13,7 @@
 struct command_id;
 struct command_result;
 
-#define BLOCKED_MAX 10000u /* The most blocked digests of all remotes together. */
+constexpr unsigned BLOCKED_MAX = 10000; /* The most blocked digests of all remotes together. */
 
 struct blocked {
     struct digest digest;

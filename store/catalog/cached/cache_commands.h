@@ -7,7 +7,7 @@
 
 struct command_id;
 
-#define CACHES_MAX 100u
+constexpr unsigned CACHES_MAX = 100;
 
 /* Turn the repositories of a pattern into a cache of at most max_bytes in total, or change its
  * size. Excess content is evicted at once, as far as one entry can, and the rest with the next

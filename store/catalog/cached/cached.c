@@ -28,10 +28,10 @@
 
 #include <stdio.h>
 
-#define MEDIA_TYPE_MAX  255u
-#define ANNOTATIONS_MAX (512u * 1024)
-#define REFERENCES_SIZE (1024u * 1024)
-#define ACTOR_PREFIX    "remote/"
+constexpr unsigned MEDIA_TYPE_MAX = 255;
+constexpr unsigned ANNOTATIONS_MAX = 512 * 1024;
+constexpr unsigned REFERENCES_SIZE = 1024 * 1024;
+#define ACTOR_PREFIX "remote/"
 
 /* --- the actor and the repository ------------------------------------------------------------- */
 

@@ -16,9 +16,9 @@
 struct command_id;
 struct made_manifest;
 
-#define REMOTE_MANIFESTS_MAX 64u
-#define REMOTE_TAGS_MAX      64u
-#define REMOTE_BLOBS_MAX     1000u
+constexpr unsigned REMOTE_MANIFESTS_MAX = 64;
+constexpr unsigned REMOTE_TAGS_MAX = 64;
+constexpr unsigned REMOTE_BLOBS_MAX = 1000;
 
 /* A config or layer that is here now. */
 struct cached_blob {

@@ -38,9 +38,9 @@
 #include <jansson.h>
 #include <stdlib.h>
 
-#define SUBJECT_TAG  "sha256-"
-#define SUBJECT_SIZE (sizeof SUBJECT_TAG - 1 + 64)
-#define CACHE_SPARE  16u /* A full cache frees this fraction of its size. */
+#define SUBJECT_TAG "sha256-"
+constexpr size_t SUBJECT_SIZE = sizeof SUBJECT_TAG - 1 + 64;
+constexpr unsigned CACHE_SPARE = 16; /* A full cache frees this fraction of its size. */
 
 /* --- the parts of an image -------------------------------------------------------------------- */
 

@@ -24,7 +24,7 @@ struct outcome;
 struct quota;
 struct quota_breach;
 
-#define EVICT_IMAGES_MAX 256u
+constexpr unsigned EVICT_IMAGES_MAX = 256;
 
 /* An image to evict, as it was when it was chosen. */
 struct eviction {

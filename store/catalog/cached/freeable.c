@@ -22,7 +22,7 @@
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
 
-#define DEPTH_BEFORE 7u /* The depth limit below LEVEL_8. */
+constexpr unsigned DEPTH_BEFORE = 7; /* The depth limit below LEVEL_8. */
 
 /* What stays in one repository. */
 struct staying {

@@ -11,7 +11,8 @@
 
 #include <string.h>
 
-#define LOOKED_AT 16u /* More than the tags of a usual image, so that the history shrinks. */
+constexpr unsigned LOOKED_AT =
+    16; /* More than the tags of a usual image, so that the history shrinks. */
 
 /* In TABLE_META: the place in the remote's history where the next cleanup begins. */
 static struct table_key cursor_key(struct bytes remote)

@@ -12,7 +12,7 @@
 struct catalog_txn;
 struct command_context;
 
-#define HISTORY_KEPT_MS (90ull * 24 * 3600 * 1000)
+constexpr uint64_t HISTORY_KEPT_MS = 90ull * 24 * 3600 * 1000;
 
 /* Call this after an image was removed from a repository of a remote. */
 void history_tidy(const struct command_context *context, struct bytes repository);

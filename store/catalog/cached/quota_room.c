@@ -10,8 +10,8 @@
 #include "store/catalog/content/quota.h"
 #include "store/catalog/matching.h"
 
-#define QUOTA_NAMES_MAX 1000u
-#define UNNAMED_MIN     ((uint64_t)1 << 30)
+constexpr unsigned QUOTA_NAMES_MAX = 1000;
+constexpr uint64_t UNNAMED_MIN = 1 << 30;
 
 /* Content that a client wants to add to a repository. */
 struct addition {

@@ -24,7 +24,7 @@
 #include "store/catalog/table.h"
 #include "store/catalog/virtuals/virtuals.h"
 
-#define NAMES_TOLD 5u /* Conflicting repositories in the message. */
+constexpr unsigned NAMES_TOLD = 5; /* Conflicting repositories in the message. */
 
 /* --- remote.put: [name, settings] ------------------------------------------------------------- */
 

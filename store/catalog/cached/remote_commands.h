@@ -18,7 +18,7 @@ void command_remote_put(struct buffer *out, const struct command_id *id, struct 
  * links: while remote_delete_has_more(), send it again. From the first one on, the remote serves
  * nothing. ERROR_NOT_FOUND. ERROR_CONFLICT: it is a member of a virtual repository, or a mirror
  * fetches images of it. */
-#define REMOTE_DELETE_MAX 1000u
+constexpr unsigned REMOTE_DELETE_MAX = 1000;
 void command_remote_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
                            struct bytes name);
 bool remote_delete_has_more(const struct command_result *result);

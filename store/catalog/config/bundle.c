@@ -16,11 +16,11 @@
 
 #include <stdlib.h>
 
-#define SETTINGS_KEY   BYTES_LITERAL("settings")
-#define CARRIED_MAX    ((size_t)512 * 1024)
-#define CARRIED_RESULT ((size_t)16 * 1024)
-#define LEAVERS_SIZE   ((size_t)BUNDLE_MAX * GROUPS_OF_MAX * 512) /* More than enough. */
-#define PLACE          "change "
+#define SETTINGS_KEY BYTES_LITERAL("settings")
+constexpr size_t CARRIED_MAX = 512 * 1024;
+constexpr size_t CARRIED_RESULT = 16 * 1024;
+constexpr size_t LEAVERS_SIZE = (size_t)BUNDLE_MAX * GROUPS_OF_MAX * 512; /* More than enough. */
+#define PLACE "change "
 
 /* All commands that change settings. Each of them invalidates bundles made from an earlier view;
  * those with is_carried may be in a bundle. Every kind of setting that files can have

@@ -16,7 +16,7 @@
 struct catalog_txn;
 
 /* Commands in one bundle. Together they take at most the size of a command. */
-#define BUNDLE_MAX 2000u
+constexpr unsigned BUNDLE_MAX = 2000;
 
 /* The index of the last entry that changed settings; 0: none since LEVEL_6. */
 uint64_t catalog_settings_index(struct catalog_txn *txn);

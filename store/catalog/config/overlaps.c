@@ -44,7 +44,7 @@ static const struct name_kind {
     {TABLE_REMOTES, "remote", "caisson remote delete", repository_glob_reaches, remote_is_leaving},
     {TABLE_ALIASES, "alias", "caisson alias delete", repository_glob_match, alias_is_over},
 };
-#define NAME_KINDS_N (sizeof name_kinds / sizeof name_kinds[0])
+constexpr size_t NAME_KINDS_N = sizeof name_kinds / sizeof name_kinds[0];
 
 /* --- finding overlaps ------------------------------------------------------------------------- */
 

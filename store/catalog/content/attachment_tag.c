@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-#define HEX_SIZE 64u
+constexpr unsigned HEX_SIZE = 64;
 
 bool attachment_subject(struct bytes tag, struct digest *subject)
 {

@@ -16,7 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define BUCKETS   4096u
+constexpr unsigned BUCKETS = 4096;
 #define ANONYMOUS BYTES_LITERAL("anonymous")
 
 struct wait {

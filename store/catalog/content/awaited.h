@@ -19,9 +19,9 @@ struct awaited;
 struct catalog_txn;
 struct content_name;
 
-#define AWAITED_MAX 10000u /* Entries. One more replaces the oldest. */
+constexpr unsigned AWAITED_MAX = 10000; /* Entries. One more replaces the oldest. */
 /* The most bytes that awaited_list() appends. */
-#define AWAITED_LIST_MAX ((size_t)AWAITED_MAX * 300)
+constexpr size_t AWAITED_LIST_MAX = (size_t)AWAITED_MAX * 300;
 
 /* The catalog owns the list, and frees it with awaited_close(). */
 struct awaited *awaited_open(void);

@@ -10,10 +10,10 @@
 #include "store/catalog/table.h"
 
 #define BUCKET_KEY BYTES_LITERAL("bucket")
-#define RECORD_MAX 8192u
+constexpr unsigned RECORD_MAX = 8192;
 /* Settings without encryption keep the form that members below LEVEL_8 read. */
-#define FIELDS           12u
-#define FIELDS_ENCRYPTED 14u
+constexpr unsigned FIELDS = 12;
+constexpr unsigned FIELDS_ENCRYPTED = 14;
 
 void bucket_settings_pack(struct buffer *out, const struct bucket_record *bucket)
 {

@@ -8,15 +8,15 @@
 struct catalog_txn;
 struct unpacker;
 
-#define BUCKET_NAME_MAX     255u
-#define BUCKET_PREFIX_MAX   255u /* Also of adopt_prefix. */
-#define BUCKET_ENDPOINT_MAX 255u /* Also of public_endpoint. */
+constexpr unsigned BUCKET_NAME_MAX = 255;
+constexpr unsigned BUCKET_PREFIX_MAX = 255;   /* Also of adopt_prefix. */
+constexpr unsigned BUCKET_ENDPOINT_MAX = 255; /* Also of public_endpoint. */
 /* The maximum length of region, storage_class and encryption. */
-#define BUCKET_WORD_MAX         63u
-#define BUCKET_KMS_KEY_MAX      512u
-#define BUCKET_NETWORKS_MAX     2048u
-#define KEEP_DELETED_DEFAULT_MS (UINT64_C(7) * 24 * 3600 * 1000)
-#define KEEP_DELETED_MAX_MS     (UINT64_C(3650) * 24 * 3600 * 1000)
+constexpr unsigned BUCKET_WORD_MAX = 63;
+constexpr unsigned BUCKET_KMS_KEY_MAX = 512;
+constexpr unsigned BUCKET_NETWORKS_MAX = 2048;
+constexpr uint64_t KEEP_DELETED_DEFAULT_MS = 7 * 24 * 3600 * 1000;
+constexpr uint64_t KEEP_DELETED_MAX_MS = UINT64_C(3650) * 24 * 3600 * 1000;
 
 /* Texts are borrowed. Prefixes may be empty, and have no '/' at either end. */
 struct bucket_record {

@@ -83,7 +83,7 @@ struct present {
     uint64_t since_ms;
 };
 
-#define LIST_SIZE (CACHE_BEGIN_MAX * sizeof(struct present))
+constexpr size_t LIST_SIZE = CACHE_BEGIN_MAX * sizeof(struct present);
 
 /* Append the repository's manifests to a list of struct present. False: with them it would have
  * more than CACHE_BEGIN_MAX, and is full. */

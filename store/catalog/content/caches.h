@@ -18,7 +18,7 @@
 struct outcome;
 
 /* The most existing manifests when a pattern becomes a cache: one entry has to visit them all. */
-#define CACHE_BEGIN_MAX 10000u
+constexpr unsigned CACHE_BEGIN_MAX = 10000;
 
 /* Is the repository a cache? Cheap while there are none. */
 bool catalog_is_cache(struct catalog_txn *txn, struct bytes repository);

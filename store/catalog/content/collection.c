@@ -23,7 +23,7 @@
 /* TABLE_COLLECTION: "cluster" -> [grace_ms]; "collected" -> struct collected, as an array. */
 #define CLUSTER_KEY   BYTES_LITERAL("cluster")
 #define COLLECTED_KEY BYTES_LITERAL("collected")
-#define GRACE_MAX_MS  (3650ull * 24 * 3600 * 1000)
+constexpr uint64_t GRACE_MAX_MS = 3650ull * 24 * 3600 * 1000;
 /* In TABLE_META, each with a stamp. */
 #define RELEASED_KEY  BYTES_LITERAL("gc-released")
 #define SHORTENED_KEY BYTES_LITERAL("gc-shortened")

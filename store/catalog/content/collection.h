@@ -27,13 +27,13 @@ struct command_id;
 struct content_name;
 
 /* A grace period lasts at least this long after a push, a mount or a successful HEAD. */
-#define GRACE_DEFAULT_MS (3600u * 1000)
-#define GRACE_MIN_MS     1000u
+constexpr unsigned GRACE_DEFAULT_MS = 3600 * 1000;
+constexpr unsigned GRACE_MIN_MS = 1000;
 /* How long drops are listed, in the log's time. A node that was away for longer finds the leftover
  * files when it walks its disk. */
-#define DROPS_KEPT_MS   (24u * 3600 * 1000)
-#define COLLECT_MAX     1000u
-#define GRACE_RENEW_MAX 1000u
+constexpr unsigned DROPS_KEPT_MS = 24 * 3600 * 1000;
+constexpr unsigned COLLECT_MAX = 1000;
+constexpr unsigned GRACE_RENEW_MAX = 1000;
 
 struct collection_setting {
     uint64_t grace_ms;
@@ -81,7 +81,7 @@ enum grace_cause : uint8_t {
 
 /* The end of every grace period that gc.release has ended. It is before all stamps, so no clock has
  * to confirm it. */
-#define GRACE_RELEASED 1u
+constexpr unsigned GRACE_RELEASED = 1;
 
 /* A grace period; repository empty: the content's own. */
 struct grace {
@@ -95,7 +95,7 @@ struct grace {
  * clock. It takes the largest lag of the log's time during the last grace period, and confirms only
  * grace periods that are over even with that lag. After a start it confirms nothing for one grace
  * period; after a jump, no more than before for one and a half. */
-#define GRACE_WATCH_PERIODS 3u
+constexpr unsigned GRACE_WATCH_PERIODS = 3;
 struct grace_watch {
     /* Private; zeros: not begun. */
     /* The log's time minus the monotonic clock: for a new entry at the last call, and the smallest
@@ -114,7 +114,7 @@ enum error collect_result_read(struct bytes body, struct collect_result *out);
 
 /* The last collection, whichever member led: all removals without a pause of
  * COLLECTION_PAUSE_MS. */
-#define COLLECTION_PAUSE_MS 60000u
+constexpr unsigned COLLECTION_PAUSE_MS = 60000;
 struct collected {
     uint64_t began_ms, ended_ms; /* 0: there was none. */
     uint64_t manifests, links, blobs, bytes;

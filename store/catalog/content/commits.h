@@ -12,8 +12,8 @@
 
 struct command_id;
 
-#define COMMIT_SIZE_MIN 7u
-#define COMMIT_SIZE_MAX 64u
+constexpr unsigned COMMIT_SIZE_MIN = 7;
+constexpr unsigned COMMIT_SIZE_MAX = 64;
 
 /* Lower-case hexadecimal digits, as Git and Mercurial write them. */
 bool commit_is_valid(struct bytes commit);

@@ -49,7 +49,7 @@ void reference_count_add(struct catalog_txn *txn, struct bytes repository,
 /* --- claims and names ------------------------------------------------------------------------- */
 
 /* The time of a claim that names no holder: bytes in a command are there whatever was dropped. */
-#define CLAIM_OF_CONTENT UINT64_MAX
+constexpr uint64_t CLAIM_OF_CONTENT = UINT64_MAX;
 
 /* A command's claim that nodes hold certain content, and the time of the claim. */
 struct claim {

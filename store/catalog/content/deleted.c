@@ -27,17 +27,17 @@
 
 #include <string.h>
 
-#define MEDIA_TYPE_MAX 255u
-#define TAGS_SIZE      (DELETED_TAGS_MAX * (TAG_MAX_SIZE + 3u) + 8u)
-#define GAPS_SIZE      (REFERENCES_MAX * (DIGEST_RAW_MAX + 4u) + 8u)
-#define RECORD_SIZE                                                                                \
-    (TAGS_SIZE + GAPS_SIZE + MEDIA_TYPE_MAX + 2u * ACTOR_MAX + ORIGIN_SIZE_MAX + 64u)
-#define DEPTH_BEFORE 4u /* The depth limit below LEVEL_8. */
+constexpr unsigned MEDIA_TYPE_MAX = 255;
+constexpr unsigned TAGS_SIZE = DELETED_TAGS_MAX * (TAG_MAX_SIZE + 3u) + 8u;
+constexpr unsigned GAPS_SIZE = REFERENCES_MAX * (DIGEST_RAW_MAX + 4u) + 8u;
+constexpr unsigned RECORD_SIZE = TAGS_SIZE + GAPS_SIZE + MEDIA_TYPE_MAX + 2u * ACTOR_MAX +
+                                 ORIGIN_SIZE_MAX + 64u;
+constexpr unsigned DEPTH_BEFORE = 4; /* The depth limit below LEVEL_8. */
 /* The most intervals of a tag's history that are searched for its former place. */
-#define INTERVALS_MAX 16u
+constexpr unsigned INTERVALS_MAX = 16;
 /* This only bounds the recursion. It is far above the limit for pushes, because a repository may
  * hold deeper indexes, and their deletion must be reversible, too. */
-#define RESTORE_DEPTH_MAX 100u
+constexpr unsigned RESTORE_DEPTH_MAX = 100;
 
 /* --- records ---------------------------------------------------------------------------------- */
 

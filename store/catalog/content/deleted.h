@@ -16,7 +16,7 @@ struct command_id;
 struct outcome;
 struct unpacker;
 
-#define DELETED_TAGS_MAX 100u /* Restored with the manifest. */
+constexpr unsigned DELETED_TAGS_MAX = 100; /* Restored with the manifest. */
 
 struct deleted_manifest {
     struct bytes repository;
@@ -56,7 +56,7 @@ void command_undelete(struct buffer *out, const struct command_id *id, struct by
                       struct bytes repository, struct bytes tag, const struct digest *digest);
 /* The same for 1 to UNDELETE_MAX of them, all or none. More than one need LEVEL_7, and are
  * ERROR_INVALID below it. */
-#define UNDELETE_MAX 100u
+constexpr unsigned UNDELETE_MAX = 100;
 struct undeletion {
     struct bytes tag;
     struct digest digest;

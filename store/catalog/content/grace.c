@@ -29,7 +29,7 @@
 #include "store/catalog/table.h"
 
 #define DROPS_FORGOTTEN_KEY BYTES_LITERAL("drops-forgotten")
-#define CAUSE_SHIFT         56u
+constexpr unsigned CAUSE_SHIFT = 56;
 
 uint64_t command_stamp(const struct catalog_txn *txn)
 {

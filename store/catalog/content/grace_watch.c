@@ -3,8 +3,8 @@
 #include "base/assert.h"
 #include "store/catalog/content/collection.h"
 
-#define UNSEEN  INT64_MIN
-#define PERIODS GRACE_WATCH_PERIODS
+constexpr int64_t UNSEEN = INT64_MIN;
+constexpr unsigned PERIODS = GRACE_WATCH_PERIODS;
 
 /* The smallest offset in the newest n periods, the current one included. */
 static int64_t least_of(const struct grace_watch *watch, size_t n)

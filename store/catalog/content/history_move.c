@@ -15,8 +15,8 @@
 #include "store/catalog/prune_marks.h"
 #include "store/catalog/table.h"
 
-#define MOVE_KEY  BYTES_LITERAL("history-move")
-#define MOVE_SIZE (2u * NAME_MAX_SIZE + 32u)
+#define MOVE_KEY BYTES_LITERAL("history-move")
+constexpr unsigned MOVE_SIZE = 2u * NAME_MAX_SIZE + 32u;
 
 struct move {
     struct catalog_txn *txn;

@@ -13,7 +13,7 @@ struct catalog_txn;
 struct command_context;
 struct command_id;
 
-#define HISTORY_MOVE_MAX 5000u /* Records per history.move. */
+constexpr unsigned HISTORY_MOVE_MAX = 5000; /* Records per history.move. */
 
 /* Is a part of a history still under its old name? */
 bool catalog_history_is_due(struct catalog_txn *txn);

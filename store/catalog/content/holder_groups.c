@@ -14,12 +14,12 @@
 #include "store/catalog/keys.h"
 #include "store/catalog/table.h"
 
-#define TRAIT_COPIES      0x0fu
-#define TRAIT_STORE       0x30u
-#define TRAIT_STORE_SHIFT 4
-#define TRAIT_HAS_OBJECT  0x40u
-#define TRAIT_REPLACEABLE 0x80u
-#define TRAIT_UNFILED     0x100u
+constexpr unsigned TRAIT_COPIES = 0x0f;
+constexpr unsigned TRAIT_STORE = 0x30;
+constexpr int TRAIT_STORE_SHIFT = 4;
+constexpr unsigned TRAIT_HAS_OBJECT = 0x40;
+constexpr unsigned TRAIT_REPLACEABLE = 0x80;
+constexpr unsigned TRAIT_UNFILED = 0x100;
 
 unsigned blob_traits(const struct blob_record *blob)
 {
@@ -54,10 +54,10 @@ bool holder_group_is_cold(const struct holder_group *group)
 
 /* A group's key: slot in two bytes, traits and number of holders in one each, each holder in eight,
  * big-endian. */
-#define OBJECT_IS_LOST 0x80u /* Two flags in the number of holders. */
-#define IS_UNFILED     0x40u
-#define GROUP_HEAD     4u
-#define GROUP_KEY_MAX  (GROUP_HEAD + HOLDERS_MAX * 8)
+constexpr unsigned OBJECT_IS_LOST = 0x80; /* Two flags in the number of holders. */
+constexpr unsigned IS_UNFILED = 0x40;
+constexpr unsigned GROUP_HEAD = 4;
+constexpr unsigned GROUP_KEY_MAX = GROUP_HEAD + HOLDERS_MAX * 8;
 
 struct group_key {
     uint8_t data[GROUP_KEY_MAX];

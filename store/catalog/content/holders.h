@@ -15,7 +15,7 @@ struct digest;
 struct outcome;
 struct unpacker;
 
-#define HOLDERS_MAX 16
+constexpr int HOLDERS_MAX = 16;
 
 struct blob_record {
     uint64_t size;

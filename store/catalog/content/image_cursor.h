@@ -24,9 +24,9 @@
  * stopped short. */
 
 /* The most levels of indexes above a manifest. An ordinary multi-platform image has one. */
-#define IMAGE_DEPTH_MAX 8u
+constexpr unsigned IMAGE_DEPTH_MAX = 8;
 /* The most entries of indexes, and referrers, that one walk reads. It bounds the time in apply. */
-#define IMAGE_ENTRIES_MAX 100000u
+constexpr unsigned IMAGE_ENTRIES_MAX = 100000;
 
 enum image_cursor_flag {
     /* Also visit the attachments that name a manifest as their subject, one level below it. */

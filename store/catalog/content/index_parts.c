@@ -14,11 +14,11 @@
 #define ATTESTATION_TYPE "application/vnd.docker.attestation.manifest.v1+json"
 /* An image that had the tag for longer than this was released on its own. Clients push all layers
  * before the first manifest, so the parts and the index are only a few round trips apart. */
-#define PART_MS 10000u
+constexpr unsigned PART_MS = 10000;
 /* The parts of one index are pushed at the same time, and arrive within this time. */
-#define SIBLING_MS 2000u
+constexpr unsigned SIBLING_MS = 2000;
 /* The most intervals of a tag that are read for one answer. */
-#define INTERVALS_MAX 128u
+constexpr unsigned INTERVALS_MAX = 128;
 
 static bool has_image_config(const struct manifest_record *manifest)
 {

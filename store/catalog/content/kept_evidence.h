@@ -12,8 +12,8 @@
  * nobody can pull it, but the pipeline still verifies it. Nothing is kept below LEVEL_9. */
 
 /* Gates cannot read a larger attachment, and tell users to delete it, so it is not kept. */
-#define KEPT_EVIDENCE_LAYERS_MAX 100u
-#define KEPT_EVIDENCE_BYTES_MAX  ((uint64_t)60 * 1024 * 1024)
+constexpr unsigned KEPT_EVIDENCE_LAYERS_MAX = 100;
+constexpr uint64_t KEPT_EVIDENCE_BYTES_MAX = 60 * 1024 * 1024;
 
 struct kept_evidence {
     struct digest evidence;

@@ -25,7 +25,7 @@ struct outcome;
 struct unpacker;
 
 /* For each account. The leases of further holders are not synced: they expire. */
-#define LEASE_HOLDERS_MAX 1000u
+constexpr unsigned LEASE_HOLDERS_MAX = 1000;
 
 struct lease_holder {
     struct bytes account, name;

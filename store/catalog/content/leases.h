@@ -43,7 +43,7 @@ bool lease_is_reserved(struct bytes holder);
 /* The accounts that sync this lease, each followed by a space; empty: it is not synced. Borrowed.
  */
 struct bytes catalog_lease_accounts(struct catalog_txn *txn, const struct lease *lease);
-#define LEASE_ACCOUNTS_MAX 2048u /* In bytes. */
+constexpr unsigned LEASE_ACCOUNTS_MAX = 2048; /* In bytes. */
 /* Read a record of TABLE_LEASES, and return its accounts. Both borrow from the record. */
 struct bytes lease_record_unpack(struct bytes key, struct bytes value, struct lease *out);
 

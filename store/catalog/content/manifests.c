@@ -31,12 +31,12 @@
 
 #include <stdio.h>
 
-#define MEDIA_TYPE_MAX 255
+constexpr int MEDIA_TYPE_MAX = 255;
 
 /* --- references ------------------------------------------------------------------------------ */
 
-#define FLAG_EXTERNAL 1u
-#define FLAG_RUNNABLE 2u
+constexpr unsigned FLAG_EXTERNAL = 1;
+constexpr unsigned FLAG_RUNNABLE = 2;
 
 uint64_t reference_note(struct bytes annotations)
 {

@@ -14,11 +14,11 @@
 struct command_context;
 struct outcome;
 
-#define REFERENCES_MAX 10000
+constexpr int REFERENCES_MAX = 10000;
 /* Platforms are kept only for indexes with at most this many entries, because commands have a size
  * limit. */
-#define PLATFORM_ENTRIES_MAX 1000
-#define PLATFORM_TEXT_MAX    31
+constexpr int PLATFORM_ENTRIES_MAX = 1000;
+constexpr int PLATFORM_TEXT_MAX = 31;
 
 struct manifest_record {
     uint64_t size;

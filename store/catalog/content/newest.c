@@ -22,7 +22,7 @@
  * TABLE_META, under TAG_ORDER_KEY: the last key of TABLE_TAGS that tag.order has handled; no
  * record: it is done. */
 
-#define ORDER_MAX 256u /* Tags of one tag.order. */
+constexpr unsigned ORDER_MAX = 256; /* Tags of one tag.order. */
 
 static struct table_key tag_key(struct bytes repository, uint64_t since_ms, struct bytes tag)
 {

@@ -31,11 +31,11 @@
 #define DUE_ADOPTED BYTES_LITERAL("due-adopted")
 #define UNREADABLE  BYTES_LITERAL("unreadable")
 
-#define FORGOTTEN_MAX 1000u /* Records in one command. */
+constexpr unsigned FORGOTTEN_MAX = 1000; /* Records in one command. */
 
-#define REWRITES_AT_ONCE      3u
-#define REWRITE_PAUSE_MS      UINT64_C(3600000)
-#define REWRITE_DOUBLINGS_MAX 3u
+constexpr unsigned REWRITES_AT_ONCE = 3;
+constexpr uint64_t REWRITE_PAUSE_MS = 3600000;
+constexpr unsigned REWRITE_DOUBLINGS_MAX = 3;
 
 /* The keys of the number of some names, and of the size of their objects. */
 struct sums {

@@ -8,9 +8,9 @@
 /* The names of objects in the bucket. store/catalog/bucket/objects.h has the overview, and the
  * commands. */
 
-#define OBJECT_SMALL_MAX (64u * 1024) /* Content up to this size stays on the disks. */
+constexpr unsigned OBJECT_SMALL_MAX = 64 * 1024; /* Content up to this size stays on the disks. */
 /* The number of objects that another registry wrote. They have no sums. */
-#define OBJECT_ADOPTED 1u
+constexpr unsigned OBJECT_ADOPTED = 1;
 
 struct object_name {
     struct digest digest;
@@ -69,7 +69,7 @@ struct blobs_count catalog_count_unused(struct catalog_txn *txn);
  * An unreadable object is OBJECT_LOST, and has a fault as its reason: it may exist, but the bucket
  * does not return it. */
 
-#define FAULT_TEXT_MAX 120u
+constexpr unsigned FAULT_TEXT_MAX = 120;
 
 /* These numbers are in the log. */
 enum fault_cause : uint8_t { FAULT_ARCHIVED, FAULT_REFUSED, FAULT_FAILING, FAULT_CAUSES };

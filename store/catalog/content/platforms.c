@@ -10,7 +10,7 @@
 
 #include <string.h>
 
-#define LIST_MAX (SIZE_MAX / 8)
+constexpr size_t LIST_MAX = SIZE_MAX / 8;
 
 bool digest_list_take(struct bytes *list, struct digest *out)
 {

@@ -14,9 +14,9 @@
 struct command_id;
 struct content_name;
 
-#define REMOTE_USED_MAX 1000u
+constexpr unsigned REMOTE_USED_MAX = 1000;
 /* A manifest may have been pulled this much later than its record shows. */
-#define PULLS_APART_MS (12ull * 3600 * 1000)
+constexpr uint64_t PULLS_APART_MS = 12 * 3600 * 1000;
 
 /* The same for a manifest that a pull keeps for period_ms (untagged_period()), which may be 0. */
 static inline uint64_t pulls_apart_ms(uint64_t period_ms)
@@ -64,7 +64,7 @@ void pull_enqueue(struct catalog_txn *txn, struct bytes repository, const struct
                   uint64_t since_ms);
 /* For a cache: is this the repository's last pulled manifest? Checks only the last
  * PULLS_CHECKED_MAX pulls from caches. */
-#define PULLS_CHECKED_MAX 10000u
+constexpr unsigned PULLS_CHECKED_MAX = 10000;
 bool pull_is_newest(struct catalog_txn *txn, struct bytes repository, const struct digest *digest);
 /* The manifest is gone. */
 void pull_forget(struct catalog_txn *txn, struct bytes repository, const struct digest *digest);

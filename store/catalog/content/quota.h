@@ -21,10 +21,10 @@ struct quota_breach;
 
 /* From this feature level on, unnamed blobs do not count. One that was pushed earlier counts until
  * its grace period ends or is renewed. */
-#define QUOTA_NAMED_LEVEL 3u
+constexpr unsigned QUOTA_NAMED_LEVEL = 3;
 
-#define QUOTA_NONE UINT64_MAX
-#define QUOTAS_MAX 1000
+constexpr uint64_t QUOTA_NONE = UINT64_MAX;
+constexpr int QUOTAS_MAX = 1000;
 
 struct usage {
     uint64_t bytes; /* Blobs and manifests. */

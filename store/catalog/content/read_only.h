@@ -13,9 +13,9 @@
  * the collector still removes unreferenced content. Administrators are refused too, so that no push
  * reaches the old registry unnoticed. */
 
-#define READ_ONLY_ALL      "**" /* The pattern for the whole cluster. */
-#define READ_ONLY_TEXT_MAX 250u
-#define READ_ONLY_MAX      100u /* Patterns. */
+#define READ_ONLY_ALL "**" /* The pattern for the whole cluster. */
+constexpr unsigned READ_ONLY_TEXT_MAX = 250;
+constexpr unsigned READ_ONLY_MAX = 100; /* Patterns. */
 
 struct read_only {
     struct bytes glob;

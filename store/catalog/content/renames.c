@@ -154,7 +154,7 @@ static const struct moved {
     {TABLE_DELETED_VERSIONS, TABLE_META},
     {TABLE_TAG_ENDS, TABLE_TAG_END_ORDER},
 };
-#define MOVED_N (sizeof moved / sizeof moved[0])
+constexpr size_t MOVED_N = sizeof moved / sizeof moved[0];
 
 /* Add the repository's rows to *n, until that is over RENAME_RECORDS_MAX. */
 static void count_rows(struct catalog_txn *txn, enum table table, struct bytes repository,

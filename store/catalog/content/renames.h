@@ -19,11 +19,11 @@
 struct command_id;
 struct digest;
 
-#define ALIASES_MAX  1000u
-#define ALIAS_MAX_MS (3650ull * 24 * 3600 * 1000)
+constexpr unsigned ALIASES_MAX = 1000;
+constexpr uint64_t ALIAS_MAX_MS = 3650ull * 24 * 3600 * 1000;
 /* The most records that one entry may move, because it holds up all others meanwhile. An image with
  * one tag and ten layers has about 30. */
-#define RENAME_RECORDS_MAX 100000u
+constexpr unsigned RENAME_RECORDS_MAX = 100000;
 
 struct alias {
     struct bytes name, repository; /* The old and the new name. */

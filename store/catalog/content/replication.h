@@ -37,7 +37,7 @@ bool catalog_blob_is_filed(struct catalog_txn *txn, const struct blob_record *bl
                            uint64_t now_ms);
 
 /* The most blobs for one blob.copies: store/catalog/content/wanted_copies.h. */
-#define COPIES_RECOUNT_MAX 500u
+constexpr unsigned COPIES_RECOUNT_MAX = 500;
 
 /* The content for which the member has that duty, in no particular order. Resumes after *place
  * (size 0: from the start), and keeps it at the current one. */

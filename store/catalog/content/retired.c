@@ -22,8 +22,8 @@
 
 #include <string.h>
 
-#define RELATIVES_MAX       (2u * REFERENCES_MAX)
-#define ATTACHMENT_TAGS_MAX 16u
+constexpr unsigned RELATIVES_MAX = 2u * REFERENCES_MAX;
+constexpr unsigned ATTACHMENT_TAGS_MAX = 16;
 
 uint64_t retired_until(struct catalog_txn *txn, struct bytes repository,
                        const struct digest *digest)

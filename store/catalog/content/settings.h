@@ -11,8 +11,8 @@
 
 struct command_id;
 
-#define COPIES_DEFAULT       3u
-#define WRITE_QUORUM_DEFAULT 2u
+constexpr unsigned COPIES_DEFAULT = 3;
+constexpr unsigned WRITE_QUORUM_DEFAULT = 2;
 
 /* Where content is kept (store/catalog/bucket/objects.h). The numbers are in the log. */
 enum content_store : uint8_t {

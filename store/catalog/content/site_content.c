@@ -10,7 +10,7 @@
 #include "store/catalog/placement.h"
 #include "store/catalog/table.h"
 
-#define SAFE_COPIES 2u
+constexpr unsigned SAFE_COPIES = 2;
 
 /* Examines at most *budget blobs of the group, and lowers it by their number. */
 static void find_oldest(struct catalog_txn *txn, const struct holder_group *group, unsigned *budget,

@@ -9,7 +9,7 @@
 
 /* With more missing blobs than this, the age is that of the oldest in a sample. Slots are random,
  * so about one in that many is older. */
-#define SITE_MISSING_EXAMINED 1000u
+constexpr unsigned SITE_MISSING_EXAMINED = 1000;
 
 struct site_content {
     struct blobs_count missing; /* No member of the site has it. */

@@ -15,8 +15,8 @@ struct tag_date {
     uint64_t ms;   /* 0: none, as for a push. Never after the entry's time. */
     bool is_loose; /* The tag is at least this new, and may be as new as the entry. */
 };
-#define TAG_DATE_NONE    ((struct tag_date){.ms = 0})
-#define TAG_DATE_UNKNOWN 1u /* For ms: before all others, and always loose. */
+#define TAG_DATE_NONE ((struct tag_date){.ms = 0})
+constexpr unsigned TAG_DATE_UNKNOWN = 1; /* For ms: before all others, and always loose. */
 /* Two items of an array; tag_date_pack() writes nothing for none. */
 void tag_date_pack(struct buffer *out, struct tag_date date);
 struct tag_date tag_date_unpack(struct unpacker *in);

@@ -14,7 +14,7 @@
 struct command_id;
 struct digest;
 
-#define TAG_EXPIRE_MAX 100u /* Tags in one tag.expire. */
+constexpr unsigned TAG_EXPIRE_MAX = 100; /* Tags in one tag.expire. */
 
 /* The end of the tag, as a time of day; 0: none. */
 uint64_t catalog_tag_expiry(struct catalog_txn *txn, struct bytes repository, struct bytes tag);

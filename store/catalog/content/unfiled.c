@@ -15,9 +15,9 @@
 /* TABLE_UNFILED: digest -> the content.
  * In TABLE_META: the weight of all of it, absent for 0. Each record weighs its size and
  * RECORD_WEIGHT, so that one limit bounds both the bytes and the number of records. */
-#define WEIGHT_KEY    BYTES_LITERAL("unfiled")
-#define RECORD_WEIGHT 1024u
-#define WEIGHT_MAX    (16u * 1024 * 1024)
+#define WEIGHT_KEY BYTES_LITERAL("unfiled")
+constexpr unsigned RECORD_WEIGHT = 1024;
+constexpr unsigned WEIGHT_MAX = 16 * 1024 * 1024;
 
 static bool has_digest(struct bytes content, const struct digest *digest)
 {

@@ -13,11 +13,11 @@ struct digest;
 struct placement;
 struct unpacker;
 
-#define UNFILED_SIZE_MAX (64u * 1024)
+constexpr unsigned UNFILED_SIZE_MAX = 64 * 1024;
 /* The copies that unfiled content counts as: a majority of two or more voters has its entry. */
-#define UNFILED_COPIES 2u
+constexpr unsigned UNFILED_COPIES = 2;
 /* How long content with that many holders stays for its other members; later they repair it. */
-#define UNFILED_WAIT_MS 3000u
+constexpr unsigned UNFILED_WAIT_MS = 3000;
 
 /* Append the content to out. False: it is not unfiled. The bytes are checked against the digest. */
 bool catalog_unfiled_read(struct catalog_txn *txn, const struct digest *digest, struct buffer *out);

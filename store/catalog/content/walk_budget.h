@@ -19,9 +19,9 @@
 
 struct catalog_txn;
 
-#define WALK_FREE_STEPS 1000u
+constexpr unsigned WALK_FREE_STEPS = 1000;
 /* Enough for the largest promotion with a dozen gates that read all its layers. */
-#define WALK_BUDGET_STEPS 2000000u
+constexpr unsigned WALK_BUDGET_STEPS = 2000000;
 
 /* Private: the transaction's state before the budget. */
 struct walk_budget {

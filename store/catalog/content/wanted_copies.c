@@ -33,8 +33,10 @@
 #include "store/catalog/table.h"
 
 #define COPIES_CURSOR_KEY BYTES_LITERAL("copies-cursor")
-#define USERS_CHECKED_MAX 1000u  /* A base layer has many users, whose settings seldom differ. */
-#define USERS_RECOUNT_MAX 10000u /* After this many users, an entry recounts no further blob. */
+constexpr unsigned USERS_CHECKED_MAX =
+    1000; /* A base layer has many users, whose settings seldom differ. */
+constexpr unsigned USERS_RECOUNT_MAX =
+    10000; /* After this many users, an entry recounts no further blob. */
 
 static struct table_key user_key(const struct digest *digest, struct bytes repository)
 {

@@ -9,7 +9,7 @@
  * from the command's undo records and has no secrets. Unlike the audit trail it is never stored, so
  * its texts may change at any time. */
 
-#define DIFFERENCE_MAX 1000u /* Changes. */
+constexpr unsigned DIFFERENCE_MAX = 1000; /* Changes. */
 
 /* Call it after a command has succeeded, while its undo records are there. The caller owns the
  * result:

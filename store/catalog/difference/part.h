@@ -8,8 +8,8 @@
 /* What one changed record adds to the change of an object. An object that people know may be stored
  * in several records: a robot is a user and its keys. */
 
-#define PART_KIND_MAX 32
-#define PART_NAME_MAX 1024u
+constexpr int PART_KIND_MAX = 32;
+constexpr unsigned PART_NAME_MAX = 1024;
 
 struct part {
     char kind[PART_KIND_MAX]; /* A noun of the command line. */

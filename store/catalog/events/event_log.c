@@ -13,9 +13,9 @@
 
 /* TABLE_EVENTS: number -> [time_ms, audit, action], or for a tag
  * [time_ms, repository, tag, actor, promotion, [digest or none], [previous or none]]. */
-#define AUDIT_FIELDS 3
-#define TAG_FIELDS   7
-#define RECORD_MAX   2048u
+constexpr int AUDIT_FIELDS = 3;
+constexpr int TAG_FIELDS = 7;
+constexpr unsigned RECORD_MAX = 2048;
 
 static struct table_key key_of(uint64_t number)
 {

@@ -16,7 +16,7 @@
 
 struct command_context;
 
-#define EVENTS_KEPT 100000u /* Each further event removes the oldest. */
+constexpr unsigned EVENTS_KEPT = 100000; /* Each further event removes the oldest. */
 
 struct event_record {
     uint64_t number, time_ms;

@@ -16,7 +16,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define RECORD_MAX ((WEBHOOK_SKIPPED_MAX + 1) * (WEBHOOK_ERROR_MAX + 64u))
+constexpr unsigned RECORD_MAX = (WEBHOOK_SKIPPED_MAX + 1) * (WEBHOOK_ERROR_MAX + 64u);
 
 static_assert((size_t)WEBHOOKS_MAX * (RECORD_MAX + WEBHOOK_NAME_MAX + 8) < WEBHOOK_PROGRESS_SIZE,
               "the progress of all webhooks fits in one command");

@@ -12,9 +12,9 @@
 struct catalog_txn;
 struct command_id;
 
-#define WEBHOOK_ERROR_MAX     300u /* Longer texts are cut. */
-#define WEBHOOK_SKIPPED_MAX   20u
-#define WEBHOOK_PROGRESS_SIZE ((size_t)512 * 1024) /* Room for any webhook.progress. */
+constexpr unsigned WEBHOOK_ERROR_MAX = 300; /* Longer texts are cut. */
+constexpr unsigned WEBHOOK_SKIPPED_MAX = 20;
+constexpr size_t WEBHOOK_PROGRESS_SIZE = 512 * 1024; /* Room for any webhook.progress. */
 
 /* An event that the receiver refused for good. */
 struct webhook_skip {

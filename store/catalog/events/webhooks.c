@@ -21,7 +21,8 @@
 #include <string.h>
 #include <strings.h>
 
-#define RECORD_MAX (WEBHOOK_URL_MAX + 2 * WEBHOOK_PATTERNS_MAX * (NAME_MAX_SIZE + 8u) + 1024u)
+constexpr unsigned RECORD_MAX = WEBHOOK_URL_MAX + 2 * WEBHOOK_PATTERNS_MAX * (NAME_MAX_SIZE + 8u) +
+                                1024u;
 
 #define LOWER_AND_DIGITS "abcdefghijklmnopqrstuvwxyz0123456789"
 #define WORD_CHARACTERS  LOWER_AND_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZ-"

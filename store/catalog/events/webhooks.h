@@ -14,11 +14,12 @@
 
 struct command_id;
 
-#define WEBHOOKS_MAX         50u
-#define WEBHOOK_NAME_MAX     63u /* Also of the names of files and of the header. */
-#define WEBHOOK_URL_MAX      2000u
-#define WEBHOOK_REGISTRY_MAX 255u
-#define WEBHOOK_PATTERNS_MAX 32u /* The most event patterns, and the most repository patterns. */
+constexpr unsigned WEBHOOKS_MAX = 50;
+constexpr unsigned WEBHOOK_NAME_MAX = 63; /* Also of the names of files and of the header. */
+constexpr unsigned WEBHOOK_URL_MAX = 2000;
+constexpr unsigned WEBHOOK_REGISTRY_MAX = 255;
+constexpr unsigned WEBHOOK_PATTERNS_MAX =
+    32; /* The most event patterns, and the most repository patterns. */
 
 enum webhook_format : uint8_t {
     WEBHOOK_CLOUDEVENTS,

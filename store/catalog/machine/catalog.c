@@ -58,9 +58,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define MARKER_LIMIT 256
-#define RESULT_MAX   (256u * 1024)
-#define RESULT_FRAME 1024u /* Error, text and index of a result. */
+constexpr int MARKER_LIMIT = 256;
+constexpr unsigned RESULT_MAX = 256 * 1024;
+constexpr unsigned RESULT_FRAME = 1024; /* Error, text and index of a result. */
 
 /* --- opening and closing --------------------------------------------------------------------- */
 

@@ -35,7 +35,7 @@ struct catalog_entry {
 };
 
 /* The number of stored results, for answering repeated ids of the last commands. */
-#define CATALOG_RESULTS_KEPT 65536u
+constexpr unsigned CATALOG_RESULTS_KEPT = 65536;
 
 /* See struct machine in raft/consensus.h; node/ adapts one to the other. */
 uint64_t catalog_applied_index(struct catalog *catalog);

@@ -30,10 +30,10 @@
 #include <stdlib.h>
 #include <uv.h>
 
-#define NAME_SIZE   64u /* The maximum length of a table's name. */
-#define BLOCKS      4u
-#define BLOCK_SIZE  ((size_t)256 << 10)
-#define BATCH_BYTES ((size_t)8 << 20) /* Put in one LMDB transaction. */
+constexpr unsigned NAME_SIZE = 64; /* The maximum length of a table's name. */
+constexpr unsigned BLOCKS = 4;
+constexpr size_t BLOCK_SIZE = 256 << 10;
+constexpr size_t BATCH_BYTES = 8 << 20; /* Put in one LMDB transaction. */
 
 struct stored_record {
     enum table table;

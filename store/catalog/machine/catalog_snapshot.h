@@ -25,7 +25,7 @@ void catalog_view_close(struct catalog_view *view);
 
 /* The index of the last entry in a snapshot. beginning: its first SNAPSHOT_HEAD_MAX bytes, or all.
  * ERROR_CORRUPT: not a snapshot of a catalog. */
-#define SNAPSHOT_HEAD_MAX 64u
+constexpr unsigned SNAPSHOT_HEAD_MAX = 64;
 enum error catalog_snapshot_index(struct bytes beginning, uint64_t *index);
 
 #endif

@@ -7,9 +7,9 @@
 #include "store/catalog/level.h"
 #include "store/catalog/table.h"
 
-#define INVENTORY_VERSION 1
-#define PIECE_SIZE        ((size_t)64 << 10)
-#define LAST_LINE_SIZE    (sizeof "sha256:" + 64) /* With its newline. */
+constexpr int INVENTORY_VERSION = 1;
+constexpr size_t PIECE_SIZE = 64 << 10;
+#define LAST_LINE_SIZE (sizeof "sha256:" + 64) /* With its newline. */
 
 void inventory_list(struct catalog_txn *txn, inventory_visit visit, void *data)
 {

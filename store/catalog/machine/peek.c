@@ -15,7 +15,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define PATH_SIZE 600
+constexpr int PATH_SIZE = 600;
 
 /* LMDB lets several processes read one file. A snapshot is restored to a new file with the next
  * number, so the lowest number is the state that the node serves. */

@@ -24,12 +24,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define RECORD_MAX                                                                                 \
-    (MIRROR_TAGS_MAX * (TAG_MAX_SIZE + DIGEST_RAW_MAX + 8u) + MIRROR_TROUBLE_MAX + 128u)
+constexpr unsigned RECORD_MAX = MIRROR_TAGS_MAX * (TAG_MAX_SIZE + DIGEST_RAW_MAX + 8u) +
+                                MIRROR_TROUBLE_MAX + 128u;
 /* A list of names, each followed by a NUL. */
-#define NAMES_MAX ((size_t)1 << 30)
-#define NO_TAGS   "\x90" /* Packed: an empty list. */
-#define TOO_MANY  "the patterns match too many repositories: split them across several mirrors"
+constexpr size_t NAMES_MAX = 1 << 30;
+#define NO_TAGS  "\x90" /* Packed: an empty list. */
+#define TOO_MANY "the patterns match too many repositories: split them across several mirrors"
 
 /* --- records ---------------------------------------------------------------------------------- */
 

@@ -19,10 +19,10 @@ struct command_id;
 struct mirror_settings;
 
 /* Used instead of a repository for the list of repositories that match a mirror's patterns. */
-#define MIRROR_LIST             "/"
-#define MIRROR_REPOSITORIES_MAX 2000u /* The most repositories of one mirror. */
-#define MIRROR_TROUBLE_MAX      400u
-#define MIRROR_WINDOW_MS        (6ull * 3600 * 1000) /* For counting pulls, as Docker Hub does. */
+#define MIRROR_LIST "/"
+constexpr unsigned MIRROR_REPOSITORIES_MAX = 2000; /* The most repositories of one mirror. */
+constexpr unsigned MIRROR_TROUBLE_MAX = 400;
+constexpr uint64_t MIRROR_WINDOW_MS = 6 * 3600 * 1000; /* For counting pulls, as Docker Hub does. */
 
 /* A repository of a mirror. */
 struct mirrored {

@@ -13,8 +13,8 @@
 
 struct command_id;
 
-#define MIRRORS_MAX     200u
-#define MIRROR_NAME_MAX 63u
+constexpr unsigned MIRRORS_MAX = 200;
+constexpr unsigned MIRROR_NAME_MAX = 63;
 
 struct mirror_record {
     struct bytes name;

@@ -18,7 +18,7 @@
 #include "store/catalog/table.h"
 
 /* The size limit for a packed list of image digests, in bytes. */
-#define IMAGES_SIZE (RECEIPT_DIGESTS_MAX * (DIGEST_RAW_MAX + 4u) + 8)
+constexpr unsigned IMAGES_SIZE = RECEIPT_DIGESTS_MAX * (DIGEST_RAW_MAX + 4u) + 8;
 
 /* images: their packed list. */
 static enum error record_read(struct catalog_txn *txn, struct bytes id, struct receipt *out,

@@ -16,10 +16,10 @@
 
 struct command_id;
 
-#define RECEIPT_ID_MAX      64u
-#define RECEIPT_SIZE_MAX    (400u * 1024)
-#define RECEIPT_DIGESTS_MAX 1000u
-#define RECEIPTS_QUOTA      (64u * 1024 * 1024)
+constexpr unsigned RECEIPT_ID_MAX = 64;
+constexpr unsigned RECEIPT_SIZE_MAX = 400 * 1024;
+constexpr unsigned RECEIPT_DIGESTS_MAX = 1000;
+constexpr unsigned RECEIPTS_QUOTA = 64 * 1024 * 1024;
 
 struct receipt {
     struct bytes id;       /* The promotion's id in the other cluster. */

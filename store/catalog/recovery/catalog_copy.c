@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define MARKER_LIMIT 256
+constexpr int MARKER_LIMIT = 256;
 
 static enum error copy_if_clean(const char *from, const char *to, struct reason *why)
 {

@@ -13,7 +13,7 @@
 /* In TABLE_META: [cluster, site, notice, [[id, name, data_address, notice], ...]]. A target's
  * notice is empty unless it is that of an earlier take-over. */
 #define FENCE_KEY BYTES_LITERAL("fence")
-#define TEXT_MAX  255
+constexpr int TEXT_MAX = 255;
 
 static void fence_store(struct catalog_txn *txn, const struct fence_record *fence)
 {

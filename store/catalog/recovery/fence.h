@@ -11,8 +11,8 @@
 
 struct command_id;
 
-#define FENCE_NOTICE_MAX  (64u * 1024)
-#define FENCE_TARGETS_MAX (4 * MEMBERS_MAX)
+constexpr unsigned FENCE_NOTICE_MAX = 64 * 1024;
+constexpr int FENCE_TARGETS_MAX = 4 * MEMBERS_MAX;
 
 struct fence_target {
     uint64_t id; /* In the old cluster. */

@@ -10,9 +10,9 @@
 
 /* In TABLE_META, under PREFIX and the id: [id, name, state, is_forgotten, from, term, index,
  * committed, n_changes, fingerprint, summary]. */
-#define PREFIX   BYTES_LITERAL("old-node/")
-#define FIELDS   11
-#define TEXT_MAX 255
+#define PREFIX BYTES_LITERAL("old-node/")
+constexpr int FIELDS = 11;
+constexpr int TEXT_MAX = 255;
 
 #define OLD_NODE_FOR_EACH(node, txn)                                                               \
     RECORD_FOR_EACH (node, table_cursor_under(txn, TABLE_META, PREFIX), node_next)

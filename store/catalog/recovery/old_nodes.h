@@ -9,8 +9,8 @@
  * they pass to a cluster that is recovered or restored from this one, which lacks the same changes.
  * All texts are borrowed from the transaction. */
 
-#define OLD_NODES_MAX        FENCE_TARGETS_MAX
-#define OLD_NODE_SUMMARY_MAX (64u * 1024)
+constexpr int OLD_NODES_MAX = FENCE_TARGETS_MAX;
+constexpr unsigned OLD_NODE_SUMMARY_MAX = 64 * 1024;
 
 /* These numbers are stored. */
 enum old_node_state : uint8_t {

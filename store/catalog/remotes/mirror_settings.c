@@ -14,9 +14,9 @@
 
 #include <string.h>
 
-#define PLACE      "the mirror"
-#define TIME_MAX   (3650ll * 24 * 3600 * 1000)
-#define BUDGET_MAX 1000000
+#define PLACE "the mirror"
+constexpr int64_t TIME_MAX = 3650ll * 24 * 3600 * 1000;
+constexpr int BUDGET_MAX = 1000000;
 
 static const char *const members[] = {"remote",    "follow",   "repositories", "tags",
                                       "platforms", "every_ms", "budget",       NULL};

@@ -16,10 +16,10 @@
  *    "tags": {"match": ["v1.*"], "deny": ["*-rc*"], "from": "1.27", "newest": 5},
  *    "platforms": ["linux/amd64"], "every_ms": 21600000, "budget": 50} */
 
-#define MIRROR_SETTINGS_SIZE_MAX (64u * 1024)
-#define MIRROR_EVERY_MIN_MS      5000u
-#define MIRROR_EVERY_MS          (6u * 3600 * 1000) /* The default. */
-#define MIRROR_TAGS_MAX          1000u              /* In one repository of a mirror. */
+constexpr unsigned MIRROR_SETTINGS_SIZE_MAX = 64 * 1024;
+constexpr unsigned MIRROR_EVERY_MIN_MS = 5000;
+constexpr unsigned MIRROR_EVERY_MS = 6 * 3600 * 1000; /* The default. */
+constexpr unsigned MIRROR_TAGS_MAX = 1000;            /* In one repository of a mirror. */
 
 struct mirror_settings {
     struct bytes remote; /* The source of the images. */

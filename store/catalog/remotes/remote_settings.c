@@ -14,12 +14,12 @@
 
 #include <string.h>
 
-#define FRESH_DEFAULT_MS  60000u
-#define TIME_MAX_MS       (3650ll * 24 * 3600 * 1000)
-#define SIZE_MAX_BYTES    (1ll << 53)
-#define COPIES_OF_REMOTES 2u
-#define PLACE             "the remote"
-#define DOCKER_HUB        "docker-hub"
+constexpr unsigned FRESH_DEFAULT_MS = 60000;
+constexpr int64_t TIME_MAX_MS = 3650ll * 24 * 3600 * 1000;
+constexpr int64_t SIZE_MAX_BYTES = 1ll << 53;
+constexpr unsigned COPIES_OF_REMOTES = 2;
+#define PLACE      "the remote"
+#define DOCKER_HUB "docker-hub"
 
 void remote_settings_default(struct remote_settings *out)
 {

@@ -17,9 +17,9 @@
  *    "direct": true, "offline": false,
  *    "keep": {"unused_ms": 2592000000, "bytes": 214748364800, "gone_ms": 7776000000}} */
 
-#define REMOTE_NAMES_MAX 64u
-#define REMOTE_TEXT_MAX  400u
-#define REMOTE_FOR_EVER  UINT64_MAX /* For times and sizes: no limit. */
+constexpr unsigned REMOTE_NAMES_MAX = 64;
+constexpr unsigned REMOTE_TEXT_MAX = 400;
+constexpr uint64_t REMOTE_FOR_EVER = UINT64_MAX; /* For times and sizes: no limit. */
 
 /* A list of texts; the settings own them. */
 struct remote_names {

@@ -22,10 +22,10 @@
  *   mirrors.h          images fetched on a schedule; mirrored.h has the progress
  *   receipts.h         approvals of images in other clusters */
 
-#define REMOTES_MAX              200u
-#define REMOTE_NAME_MAX          63u
-#define REMOTE_SETTINGS_SIZE_MAX (32u * 1024)
-#define REMOTE_REASON_MAX        400u
+constexpr unsigned REMOTES_MAX = 200;
+constexpr unsigned REMOTE_NAME_MAX = 63;
+constexpr unsigned REMOTE_SETTINGS_SIZE_MAX = 32 * 1024;
+constexpr unsigned REMOTE_REASON_MAX = 400;
 
 struct remote_record {
     struct bytes name;     /* One component of a repository name: "hub". */

@@ -23,7 +23,7 @@
 
 #include <stdio.h>
 
-#define DIGESTS_MAX 10000
+constexpr int DIGESTS_MAX = 10000;
 
 /* --- blob.commit: [repository, digest, size, slot, [holder, ...], as of(, content)] ---------- */
 

@@ -18,7 +18,7 @@
 
 /* Bounds the work for a layer that very many repositories share. The nodes make all wanted copies
  * afterwards in any case. */
-#define USERS_MAX 1000u
+constexpr unsigned USERS_MAX = 1000;
 
 struct bytes catalog_repair_repository(struct catalog_txn *txn, const struct digest *digest)
 {

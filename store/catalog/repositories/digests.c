@@ -5,8 +5,8 @@
 #include "store/catalog/keys.h"
 #include "store/catalog/table.h"
 
-#define PREFIX     "sha256:"
-#define DIGITS_MAX 64u
+#define PREFIX "sha256:"
+constexpr unsigned DIGITS_MAX = 64;
 
 /* The value of a hexadecimal digit; 16: not a digit. */
 static unsigned value_of(uint8_t digit)

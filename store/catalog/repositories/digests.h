@@ -7,7 +7,7 @@
 
 /* Finds manifests by the start of their digest, as people write it. */
 
-#define DIGITS_MIN 6u
+constexpr unsigned DIGITS_MIN = 6;
 
 /* Is text at least DIGITS_MIN hexadecimal digits, with or without "sha256:"? *digits: the digits,
  * borrowed. */

@@ -34,13 +34,13 @@
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
-#define TAGS_MAX        1000
-#define MEDIA_TYPE_MAX  255
-#define ANNOTATIONS_MAX (512u * 1024)
-#define REFERENCES_SIZE (1024u * 1024)
+constexpr int TAGS_MAX = 1000;
+constexpr int MEDIA_TYPE_MAX = 255;
+constexpr unsigned ANNOTATIONS_MAX = 512 * 1024;
+constexpr unsigned REFERENCES_SIZE = 1024 * 1024;
 /* The most digests of missing content in a result. Results are stored for repeated commands, so
  * they must not list 10,000. */
-#define MISSING_MAX 256
+constexpr int MISSING_MAX = 256;
 
 /* --- manifest.put: [repository, digest, size, media type, artifact type, subject, annotations,
  *     references, [tag, ...], [holder, ...], as of, allow missing, condition, expected
@@ -364,9 +364,9 @@ void apply_manifest_put(const struct command_context *context, struct unpacker *
 /* --- manifest.delete: [repository, digest, untagged since (optional)] -> has it more tags? ---- */
 
 /* The cost of removing a tag, whose history changes too, in bytes of references. */
-#define TAG_WEIGHT 128u
+constexpr unsigned TAG_WEIGHT = 128;
 /* The cost of a command that may remove or change many images. */
-#define IMAGES_WEIGHT (256u * 1024)
+constexpr unsigned IMAGES_WEIGHT = 256 * 1024;
 
 void command_manifest_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
                              struct bytes repository, const struct digest *digest)

@@ -44,7 +44,7 @@ struct manifest_put {
  * not hold up all others. If there are more (manifest_delete_has_more()), the manifest stays with
  * those, and the command must be sent again. So no reader ever sees a tag without its manifest, and
  * an interrupted deletion can be repeated. */
-#define MANIFEST_DELETE_TAGS 1000u
+constexpr unsigned MANIFEST_DELETE_TAGS = 1000;
 
 /* The cost of applying the command, as the size of a plain command with the same cost (struct
  * machine, raft/consensus.h). From any thread. */

@@ -20,7 +20,8 @@
 #include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
-#define PASSED_MAX 10000u /* Parts of indexes that one command looks at, and leaves for later. */
+constexpr unsigned PASSED_MAX =
+    10000; /* Parts of indexes that one command looks at, and leaves for later. */
 
 void command_repository_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
                                struct bytes repository, const struct digest *from)

@@ -14,7 +14,7 @@ struct command_id;
 
 /* What one command removes at most, unless a single image has more parts: tags, manifests, their
  * references and blobs count alike. */
-#define REMOVAL_WORK_MAX 1000u
+constexpr unsigned REMOVAL_WORK_MAX = 1000;
 
 struct removal_result {
     uint64_t tags, manifests; /* Removed by this command. */

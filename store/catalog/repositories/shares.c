@@ -13,8 +13,8 @@
 #include "store/catalog/table.h"
 
 /* Content with more users, such as a common base layer, counts as shared with others. */
-#define USERS_CHECKED_MAX 100u
-#define PARTS             3u
+constexpr unsigned USERS_CHECKED_MAX = 100;
+constexpr unsigned PARTS = 3;
 
 struct count {
     struct catalog_txn *txn;

@@ -25,8 +25,9 @@
 
 #include <stdlib.h>
 
-#define TEXTS_SIZE (KEEP_PATTERNS_MAX * (NAME_MAX_SIZE + 8u) + 8u) /* With length headers. */
-#define RULE_SIZE  (4u * TEXTS_SIZE + 1024u)
+constexpr unsigned TEXTS_SIZE = KEEP_PATTERNS_MAX * (NAME_MAX_SIZE + 8u) +
+                                8u; /* With length headers. */
+constexpr unsigned RULE_SIZE = 4u * TEXTS_SIZE + 1024u;
 
 /* --- records ---------------------------------------------------------------------------------- */
 

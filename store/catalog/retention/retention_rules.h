@@ -22,10 +22,10 @@ struct digest;
 struct outcome;
 struct unpacker;
 
-#define RETENTION_RULES_MAX     100u
-#define RETENTION_RULE_NAME_MAX 63u
-#define KEEP_PATTERNS_MAX       32u
-#define KEEP_COUNT_MAX          1000u /* For newest and versions. */
+constexpr unsigned RETENTION_RULES_MAX = 100;
+constexpr unsigned RETENTION_RULE_NAME_MAX = 63;
+constexpr unsigned KEEP_PATTERNS_MAX = 32;
+constexpr unsigned KEEP_COUNT_MAX = 1000; /* For newest and versions. */
 
 struct retention_rule {
     struct bytes name;

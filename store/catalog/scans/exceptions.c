@@ -10,7 +10,7 @@
 /* TABLE_EXCEPTIONS: name -> [vulnerability, repositories, package, reason, until_ms, author,
  * time_ms, notices]. */
 
-#define RECORD_MAX 4096u
+constexpr unsigned RECORD_MAX = 4096;
 
 void exception_unpack(struct bytes name, struct bytes value, struct exception_record *out)
 {

@@ -12,10 +12,11 @@
  * approval. promotion/record/scan_exceptions.h decides which findings it covers. Exceptions exist
  * from LEVEL_8 on. An expired exception is kept, but has no effect. */
 
-#define EXCEPTIONS_MAX       1000u
-#define EXCEPTION_NAME_MAX   128u
-#define EXCEPTION_TEXT_MAX   200u /* Bytes of a vulnerability's id, or of a package's name. */
-#define EXCEPTION_REASON_MAX 512u
+constexpr unsigned EXCEPTIONS_MAX = 1000;
+constexpr unsigned EXCEPTION_NAME_MAX = 128;
+constexpr unsigned EXCEPTION_TEXT_MAX =
+    200; /* Bytes of a vulnerability's id, or of a package's name. */
+constexpr unsigned EXCEPTION_REASON_MAX = 512;
 
 struct exception_record {
     struct bytes name;

@@ -17,7 +17,7 @@
 #include "store/catalog/scans/scans.h"
 
 /* No result replaces one of a newer database, so a time far ahead would stop all later scans. */
-#define DATABASE_AHEAD_MAX_MS (24u * 3600 * 1000)
+constexpr unsigned DATABASE_AHEAD_MAX_MS = 24 * 3600 * 1000;
 
 /* What a scan.record carries. In the log: append only. */
 enum part { PART_LIST, PART_RESULT, PART_FAILURE, PART_STORED, PART_MIGRATED, PART_EXCERPT };

@@ -21,7 +21,7 @@
 struct command_id;
 struct scanner_record;
 
-#define SCAN_SAME_MAX 1000u
+constexpr unsigned SCAN_SAME_MAX = 1000;
 
 /* Hand in a package list that holders have stored, as for blob.commit
  * (store/catalog/repositories/blob_commands.h), with its errors. It is kept until the row's next
@@ -43,7 +43,7 @@ void command_scan_failure(struct buffer *out, const struct command_id *id, struc
 
 /* --- from LEVEL_8 on; ERROR_INVALID before --- */
 
-#define SCAN_NEWS_MAX ((size_t)256 * 1024) /* In bytes. */
+constexpr size_t SCAN_NEWS_MAX = 256 * 1024; /* In bytes. */
 
 /* A blob that holders have stored, as for blob.commit, with its errors. */
 struct scan_blob {

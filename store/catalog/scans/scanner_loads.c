@@ -16,9 +16,9 @@
 #include "store/catalog/scans/scanners.h"
 
 /* Workers move to a new database one after another, so the last few digests are remembered. */
-#define AUDITED_MAX  8u
-#define AUDITED_SIZE 1024u
-#define AHEAD_MAX_MS ((uint64_t)24 * 3600 * 1000)
+constexpr unsigned AUDITED_MAX = 8;
+constexpr unsigned AUDITED_SIZE = 1024;
+constexpr uint64_t AHEAD_MAX_MS = 24 * 3600 * 1000;
 
 static bool is_audited(struct bytes audited, const struct digest *digest)
 {

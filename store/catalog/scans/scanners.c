@@ -25,9 +25,9 @@
 #include "store/catalog/scans/scans.h"
 #include "store/catalog/table.h"
 
-#define RECORD_MAX          (SCANNER_PATTERNS_MAX * (NAME_MAX_SIZE + 8u) + 4096u)
-#define DATABASE_AGE_MIN_MS 1000u
-#define DATABASE_AGE_MAX_MS (3650ull * 24 * 3600 * 1000)
+constexpr unsigned RECORD_MAX = SCANNER_PATTERNS_MAX * (NAME_MAX_SIZE + 8u) + 4096u;
+constexpr unsigned DATABASE_AGE_MIN_MS = 1000;
+constexpr uint64_t DATABASE_AGE_MAX_MS = 3650ull * 24 * 3600 * 1000;
 
 const char *const scanner_tool_names[SCANNER_TOOL_N + 1] = {
     [SCANNER_NO_TOOL] = "", [SCANNER_TRIVY] = "trivy", [SCANNER_GRYPE] = "grype"};

@@ -19,11 +19,11 @@ struct command_id;
 struct command_result;
 struct outcome;
 
-#define SCANNERS_MAX                    1000u
-#define SCANNERS_WITH_TOOL_MAX          16u
-#define SCANNER_PATTERNS_MAX            32u
-#define SCANNER_KEY_MAX                 256u
-#define SCANNER_DATABASE_AGE_DEFAULT_MS (3ull * 24 * 3600 * 1000)
+constexpr unsigned SCANNERS_MAX = 1000;
+constexpr unsigned SCANNERS_WITH_TOOL_MAX = 16;
+constexpr unsigned SCANNER_PATTERNS_MAX = 32;
+constexpr unsigned SCANNER_KEY_MAX = 256;
+constexpr uint64_t SCANNER_DATABASE_AGE_DEFAULT_MS = 3 * 24 * 3600 * 1000;
 
 enum scanner_tool : uint8_t { SCANNER_NO_TOOL, SCANNER_TRIVY, SCANNER_GRYPE, SCANNER_TOOL_N };
 

@@ -28,9 +28,9 @@
 #include "store/catalog/table.h"
 #include "store/catalog/undo.h"
 
-#define EXCERPTS_SIZE_MAX ((size_t)SCAN_EXCERPTS_MAX * (SCAN_EXCERPT_MAX + 128))
-#define EXCERPT_KEPT_MS   ((uint64_t)24 * 3600 * 1000)
-#define RECORD_MAX        (SCAN_DETAILS_MAX + SCAN_NAMES_MAX + EXCERPTS_SIZE_MAX + 4096u)
+constexpr size_t EXCERPTS_SIZE_MAX = (size_t)SCAN_EXCERPTS_MAX * (SCAN_EXCERPT_MAX + 128);
+constexpr uint64_t EXCERPT_KEPT_MS = 24 * 3600 * 1000;
+constexpr size_t RECORD_MAX = SCAN_DETAILS_MAX + SCAN_NAMES_MAX + EXCERPTS_SIZE_MAX + 4096u;
 
 /* --- records ---------------------------------------------------------------------------------- */
 

@@ -19,13 +19,14 @@
  * lost, the layers are read again. The same holds for the two blobs of its result, until a
  * receipt keeps the findings (promotion/record/kept_scans.h). */
 
-#define SCAN_DETAILS_MAX  ((size_t)64 * 1024)
-#define SCAN_NAMES_MAX    ((size_t)128 * 1024)
-#define SCAN_TEXT_MAX     128u  /* A version, a system, a fingerprint. */
-#define SCAN_CAUSE_MAX    1000u /* The size limit for the cause of a failure, in bytes. */
-#define SCAN_EXCERPT_MAX  4096u /* In bytes. */
-#define SCAN_EXCERPTS_MAX 64u   /* The most excerpts in one row: more than a stage has gates. */
-#define SCAN_ENDS_MAX     500u  /* Rows that end with their scanner in one command. */
+constexpr size_t SCAN_DETAILS_MAX = 64 * 1024;
+constexpr size_t SCAN_NAMES_MAX = 128 * 1024;
+constexpr unsigned SCAN_TEXT_MAX = 128;   /* A version, a system, a fingerprint. */
+constexpr unsigned SCAN_CAUSE_MAX = 1000; /* The size limit for the cause of a failure, in bytes. */
+constexpr unsigned SCAN_EXCERPT_MAX = 4096; /* In bytes. */
+constexpr unsigned SCAN_EXCERPTS_MAX =
+    64; /* The most excerpts in one row: more than a stage has gates. */
+constexpr unsigned SCAN_ENDS_MAX = 500; /* Rows that end with their scanner in one command. */
 
 struct kept_result {
     uint64_t time_ms; /* The log's, of the last scan.record or scan.same. Not for commands. */

@@ -17,9 +17,9 @@
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
-#define HOUR_MS ((uint64_t)3600 * 1000)
+constexpr uint64_t HOUR_MS = 3600 * 1000;
 /* Old rows that each new figure drops: more than the one that it may add. */
-#define DROPS 4u
+constexpr unsigned DROPS = 4;
 
 const struct statistics_step statistics_hours = {"hour", HOUR_MS, (uint64_t)8 * 24};
 const struct statistics_step statistics_days = {"day", 24 * HOUR_MS, 400};

@@ -27,8 +27,9 @@ enum statistic : uint8_t {
     STATISTIC_WAIT,      /* "pipeline/stage/gate". Milliseconds. */
     STATISTIC_N
 };
-#define STATISTIC_SUBJECT_MAX 255u
-#define STATISTICS_ADD_MAX    250u /* Figures in one entry: its apply delays all other commands. */
+constexpr unsigned STATISTIC_SUBJECT_MAX = 255;
+constexpr unsigned STATISTICS_ADD_MAX =
+    250; /* Figures in one entry: its apply delays all other commands. */
 
 /* A period is a time divided by the step's ms. */
 struct statistics_step {

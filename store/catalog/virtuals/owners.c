@@ -23,7 +23,7 @@
 #include <stdio.h>
 
 /* The maximum size of a repository's full name, in bytes. */
-#define WHOLE_MAX (VIRTUAL_NAME_MAX + 1u + NAME_MAX_SIZE + 32u)
+constexpr unsigned WHOLE_MAX = VIRTUAL_NAME_MAX + 1u + NAME_MAX_SIZE + 32u;
 
 static struct bytes first_part(struct bytes repository)
 {

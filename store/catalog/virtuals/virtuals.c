@@ -17,8 +17,8 @@
 #include "store/catalog/table.h"
 #include "store/catalog/virtuals/owners.h"
 
-#define RECORD_MAX                                                                                 \
-    (VIRTUAL_MEMBERS_MAX * (VIRTUAL_NAME_MAX + 16u) + VIRTUAL_CLAIMS_SIZE + VIRTUAL_NAME_MAX + 64u)
+constexpr unsigned RECORD_MAX = VIRTUAL_MEMBERS_MAX * (VIRTUAL_NAME_MAX + 16u) +
+                                VIRTUAL_CLAIMS_SIZE + VIRTUAL_NAME_MAX + 64u;
 
 /* --- records ---------------------------------------------------------------------------------- */
 

@@ -19,10 +19,10 @@
 struct command_id;
 struct command_result;
 
-#define VIRTUALS_MAX        100u
-#define VIRTUAL_NAME_MAX    63u
-#define VIRTUAL_MEMBERS_MAX 16u
-#define VIRTUAL_CLAIMS_SIZE (32u * 1024) /* The limit for all members' packed claims. */
+constexpr unsigned VIRTUALS_MAX = 100;
+constexpr unsigned VIRTUAL_NAME_MAX = 63;
+constexpr unsigned VIRTUAL_MEMBERS_MAX = 16;
+constexpr unsigned VIRTUAL_CLAIMS_SIZE = 32 * 1024; /* The limit for all members' packed claims. */
 
 struct virtual_member {
     struct bytes name;
@@ -59,7 +59,7 @@ void command_virtual_put(struct buffer *out, const struct command_id *id, struct
                          const struct virtual_record *record);
 /* Delete a virtual with the decisions about its names: at most VIRTUAL_DELETE_MAX per command;
  * while virtual_delete_has_more(), send it again. ERROR_NOT_FOUND. */
-#define VIRTUAL_DELETE_MAX 1000u
+constexpr unsigned VIRTUAL_DELETE_MAX = 1000;
 void command_virtual_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
                             struct bytes name);
 bool virtual_delete_has_more(const struct command_result *result);

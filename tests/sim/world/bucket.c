@@ -17,10 +17,10 @@
 
 #include <raft.h>
 
-#define BEGUN_MAX_US 1000000u /* In place of a day. */
-#define RETRY_US     1000000u
-#define DUE_MAX      16u
-#define ACTOR        bytes_of_string("admin")
+constexpr unsigned BEGUN_MAX_US = 1000000; /* In place of a day. */
+constexpr unsigned RETRY_US = 1000000;
+constexpr unsigned DUE_MAX = 16;
+#define ACTOR bytes_of_string("admin")
 
 /* What the bucket did to an object without telling anybody. */
 enum fate { FATE_NONE, FATE_LIED, FATE_LOST, FATE_ARCHIVED };

@@ -6,8 +6,8 @@
 
 /* What must hold in every run, looked at while it runs. The first violation ends the run. */
 
-#define CHECK_INDEXES_MAX 16384u
-#define CHECK_TERMS_MAX   4096u
+constexpr unsigned CHECK_INDEXES_MAX = 16384;
+constexpr unsigned CHECK_TERMS_MAX = 4096;
 
 struct host;
 

@@ -11,10 +11,10 @@
 /* Clients, each of which does one operation after the other at hosts of its choice, asks again
  * under the same command id when it gets no answer, and remembers all of it. */
 
-#define CLIENTS_MAX    6u
-#define OPERATIONS_MAX 2048u
-#define TAGS           3u
-#define PROMOTIONS_MAX 12u
+constexpr unsigned CLIENTS_MAX = 6;
+constexpr unsigned OPERATIONS_MAX = 2048;
+constexpr unsigned TAGS = 3;
+constexpr unsigned PROMOTIONS_MAX = 12;
 
 struct host;
 

@@ -19,10 +19,10 @@
 #include <raft.h>
 #include <stdlib.h>
 
-#define PROPOSE_MS   3000u
-#define ANSWER_US    3500000u
-#define AGAIN_US     60000u
-#define ATTEMPTS_MAX 4u
+constexpr unsigned PROPOSE_MS = 3000;
+constexpr unsigned ANSWER_US = 3500000;
+constexpr unsigned AGAIN_US = 60000;
+constexpr unsigned ATTEMPTS_MAX = 4;
 
 /* An operation at a host. Freed when it is answered; of a process that died, never. */
 struct attempt {

@@ -18,7 +18,7 @@
 
 #include <stdio.h>
 
-#define COMMAND_MAX   (64u * 1024)
+constexpr unsigned COMMAND_MAX = 64 * 1024;
 #define MANIFEST_TYPE "application/vnd.oci.image.manifest.v1+json"
 
 void operation_build_put(struct operation *operation, struct catalog_txn *txn,

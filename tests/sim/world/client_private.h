@@ -8,7 +8,7 @@
 /* Between client.c (what each client does next), client_attempt.c (its questions to hosts),
  * client_commands.c and client_admin.c. */
 
-#define ADMIN    CLIENTS_MAX
+constexpr unsigned ADMIN = CLIENTS_MAX;
 #define ACTOR    bytes_of_string("ci")
 #define APPROVER bytes_of_string("alice")
 

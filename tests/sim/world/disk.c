@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SECTOR       512u
-#define COLLECT_OVER 24u
+constexpr unsigned SECTOR = 512;
+constexpr unsigned COLLECT_OVER = 24;
 
 /* --- bytes ----------------------------------------------------------------------------------- */
 

@@ -9,10 +9,10 @@
  * once it was synced, a name once its directory was. A power cut keeps of the rest what chance
  * says: of writes each sector or not, of changes to names the first few. */
 
-#define DISK_ROOT     "/sim/"
-#define DISK_PATH_MAX 96u
-#define DISK_NAMES    128u
-#define DISK_CHANGES  512u
+#define DISK_ROOT "/sim/"
+constexpr unsigned DISK_PATH_MAX = 96;
+constexpr unsigned DISK_NAMES = 128;
+constexpr unsigned DISK_CHANGES = 512;
 
 struct inode;
 

@@ -16,10 +16,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define FD_FIRST    100000
-#define FILES_MAX   256u
-#define DIRS_MAX    8u
-#define SLOW_MAX_US 400000u
+constexpr int FD_FIRST = 100000;
+constexpr unsigned FILES_MAX = 256;
+constexpr unsigned DIRS_MAX = 8;
+constexpr unsigned SLOW_MAX_US = 400000;
 
 struct open_file {
     struct disk *disk; /* NULL: free. */

@@ -24,8 +24,8 @@
 #define SWITCH_END(save, stack, size)   ((void)(save))
 #endif
 
-#define STACK_SIZE (512u * 1024)
-#define FIBERS_MAX 256u
+constexpr unsigned STACK_SIZE = 512 * 1024;
+constexpr unsigned FIBERS_MAX = 256;
 
 struct event {
     uint64_t at, order;

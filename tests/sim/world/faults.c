@@ -9,7 +9,7 @@
 #include <raft.h>
 
 #define MAJORITY(world) ((world)->n_hosts / 2 + 1)
-#define MOVE_US         400000u
+constexpr unsigned MOVE_US = 400000;
 
 static struct host *any_host(struct world *world)
 {

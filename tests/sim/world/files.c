@@ -19,7 +19,7 @@
 
 #include <stdio.h>
 
-#define PROPOSE_MS 3000u
+constexpr unsigned PROPOSE_MS = 3000;
 
 struct bytes content_bytes(unsigned content, char text[CONTENT_TEXT_MAX])
 {

@@ -14,9 +14,9 @@
  *
  * Content has a number: first the layers, then the manifests, each of which names one layer. */
 
-#define LAYERS     8u
-#define MANIFESTS  24u
-#define CONTENTS   (LAYERS + MANIFESTS)
+constexpr unsigned LAYERS = 8;
+constexpr unsigned MANIFESTS = 24;
+constexpr unsigned CONTENTS = LAYERS + MANIFESTS;
 #define REPOSITORY "dev/shop/files"
 
 struct host;
@@ -40,7 +40,7 @@ struct files {
     bool is_proposing;
 };
 
-#define CONTENT_TEXT_MAX 32
+constexpr int CONTENT_TEXT_MAX = 32;
 /* The bytes, which are in text. */
 struct bytes content_bytes(unsigned content, char text[CONTENT_TEXT_MAX]);
 void content_digest(unsigned content, struct digest *out);

@@ -7,7 +7,7 @@
 
 struct blob_record;
 
-#define COMMAND_MAX (16u * 1024)
+constexpr unsigned COMMAND_MAX = 16 * 1024;
 
 /* The host has seen this time of the log. */
 void files_hear(struct host *host, uint64_t log_time_ms);

@@ -27,11 +27,11 @@
 
 #include <raft.h>
 
-#define TICK_US   200000u
-#define FETCH_US  3000000u /* Then it is asked for again. */
-#define FILE_US   500000u  /* Then it is filed again. */
-#define COLLECT_N 16u
-#define ACTOR     bytes_of_string("node")
+constexpr unsigned TICK_US = 200000;
+constexpr unsigned FETCH_US = 3000000; /* Then it is asked for again. */
+constexpr unsigned FILE_US = 500000;   /* Then it is filed again. */
+constexpr unsigned COLLECT_N = 16;
+#define ACTOR bytes_of_string("node")
 
 /* --- repair ----------------------------------------------------------------------------------- */
 

@@ -29,11 +29,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define MEMBERS_TICK_MS 250u
-#define ROWS_MAX        256u
-#define START_AFTER_US  2500000u
-#define ANNOUNCE_MS     5000u
-#define PACED_SEEDS     8u /* One in so many. */
+constexpr unsigned MEMBERS_TICK_MS = 250;
+constexpr unsigned ROWS_MAX = 256;
+constexpr unsigned START_AFTER_US = 2500000;
+constexpr unsigned ANNOUNCE_MS = 5000;
+constexpr unsigned PACED_SEEDS = 8; /* One in so many. */
 
 /* --- the product's machine, with checks ------------------------------------------------------- */
 

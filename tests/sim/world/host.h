@@ -11,11 +11,11 @@
 /* A machine with a disk, a place in the network and, while it is up, one process: the product's
  * log, machine and links, started and stopped as node/ does it. */
 
-#define HOST_ENDS_MAX 96u
-#define HOST_PENDING  64u
-#define HOST_ADDRESS  "10.0.%u.%u:7000" /* Site and number. */
-#define CLUSTER_ID    "0123456789abcdef0123456789abcdef"
-#define RECOVERED_ID  "fedcba9876543210fedcba9876543210"
+constexpr unsigned HOST_ENDS_MAX = 96;
+constexpr unsigned HOST_PENDING = 64;
+#define HOST_ADDRESS "10.0.%u.%u:7000" /* Site and number. */
+#define CLUSTER_ID   "0123456789abcdef0123456789abcdef"
+#define RECOVERED_ID "fedcba9876543210fedcba9876543210"
 
 struct end;
 struct node;

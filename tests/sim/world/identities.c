@@ -33,11 +33,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#define PEM_MAX    (64u * 1024)
-#define FLIGHTS    8        /* The number of flights in a handshake, with room to spare. */
-#define SKEW_MS    7200000u /* Clocks of hosts differ by less. */
-#define MINUTE_MS  60000u
-#define FLIGHT_MAX (1u << 20)
+constexpr unsigned PEM_MAX = 64 * 1024;
+constexpr int FLIGHTS = 8; /* The number of flights in a handshake, with room to spare. */
+constexpr unsigned SKEW_MS = 7200000; /* Clocks of hosts differ by less. */
+constexpr unsigned MINUTE_MS = 60000;
+constexpr unsigned FLIGHT_MAX = 1 << 20;
 
 struct authority {
     struct buffer certificate, key;

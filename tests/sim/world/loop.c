@@ -13,7 +13,7 @@
 #include <string.h>
 
 /* What the pool of a host takes to start a piece of work. */
-#define POOL_DELAY_MAX_US 300u
+constexpr unsigned POOL_DELAY_MAX_US = 300;
 
 struct host *loop_host(const uv_loop_t *uv)
 {

@@ -9,7 +9,7 @@
 
 struct host;
 
-#define LOOP_HANDLES_MAX 64
+constexpr int LOOP_HANDLES_MAX = 64;
 
 struct loop_task {
     void (*run)(void *data, uint64_t word);

@@ -27,13 +27,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define SEEDS_PER_CHILD 25u
-#define SHARED_MEMORY   "/dev/shm"
+constexpr unsigned SEEDS_PER_CHILD = 25;
+#define SHARED_MEMORY "/dev/shm"
 /* The time that a child may compute: on a busy machine it may take much longer. */
 #ifdef __SANITIZE_ADDRESS__
-#define SECONDS_MAX 600
+constexpr int SECONDS_MAX = 600;
 #else
-#define SECONDS_MAX 60
+constexpr int SECONDS_MAX = 60;
 #endif
 
 static const char *const bug_names[] = {

@@ -17,9 +17,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define RESEND_US    200000u
-#define REFUSED_US   500u
-#define HANDSHAKE_US 1500u
+constexpr unsigned RESEND_US = 200000;
+constexpr unsigned REFUSED_US = 500;
+constexpr unsigned HANDSHAKE_US = 1500;
 
 struct packet {
     struct packet *next;

@@ -10,7 +10,7 @@
  * and of the application are lost, doubled or overtaken, which no TCP does and the product
  * survives. */
 
-#define HOSTS_MAX 6u
+constexpr unsigned HOSTS_MAX = 6;
 
 struct network {
     bool cut[HOSTS_MAX][HOSTS_MAX]; /* From, to. */

@@ -14,7 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define WALL_START_MS 1700000000000u
+constexpr uint64_t WALL_START_MS = 1700000000000;
 
 #define WRAPPED(result, name, ...)                                                                 \
     result __wrap_##name(__VA_ARGS__);                                                             \
@@ -152,8 +152,8 @@ void __wrap_fail_stop(const char *format, ...);
 
 /* --- the log --------------------------------------------------------------------------------- */
 
-#define TRACE_LINES 200u
-#define TRACE_WIDTH 240u
+constexpr unsigned TRACE_LINES = 200;
+constexpr unsigned TRACE_WIDTH = 240;
 
 struct trace {
     char lines[TRACE_LINES][TRACE_WIDTH];

@@ -19,9 +19,9 @@
 #include "tests/sim/world/engine.h"
 #include "tests/sim/world/world.h"
 
-#define ANSWER_US     3500000u
-#define PROPOSE_MS    3000u
-#define COMMAND_MAX   (16u * 1024)
+constexpr unsigned ANSWER_US = 3500000;
+constexpr unsigned PROPOSE_MS = 3000;
+constexpr unsigned COMMAND_MAX = 16 * 1024;
 #define ACTOR         bytes_of_string("ci")
 #define MANIFEST_TYPE "application/vnd.oci.image.manifest.v1+json"
 

@@ -7,7 +7,7 @@
  * the manifest that names it; and now and then delete a manifest. They push the same few images
  * again and again, so that what one needs was often let go by another a moment ago. */
 
-#define PUSHERS 3u
+constexpr unsigned PUSHERS = 3;
 
 enum push_step { PUSH_ASK, PUSH_LAYER, PUSH_MANIFEST, PUSH_DELETE };
 

@@ -8,8 +8,8 @@
  * changes, and whatever is pushed or deleted meanwhile, no build goes while fewer than so many
  * newer ones are there. */
 
-#define RETENTION_NEWEST  3u
-#define RETENTION_TAG_MAX 32u
+constexpr unsigned RETENTION_NEWEST = 3;
+constexpr unsigned RETENTION_TAG_MAX = 32;
 
 struct catalog_txn;
 struct host;

@@ -25,8 +25,8 @@
 
 #include <stdio.h>
 
-#define PIPELINE     bytes_of_string("moving")
-#define CARRIED_SIZE 1024u
+#define PIPELINE bytes_of_string("moving")
+constexpr unsigned CARRIED_SIZE = 1024;
 
 static const struct contested {
     const char *first, *repository;

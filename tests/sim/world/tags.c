@@ -13,9 +13,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define HISTORY_MAX 1024u
-#define TRIED_SIZE  (1u << 16)
-#define TRIED_MAX   (TRIED_SIZE / 2)
+constexpr unsigned HISTORY_MAX = 1024;
+constexpr unsigned TRIED_SIZE = 1 << 16;
+constexpr unsigned TRIED_MAX = TRIED_SIZE / 2;
 
 struct search {
     const struct operation *history[HISTORY_MAX];

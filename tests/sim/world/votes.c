@@ -10,10 +10,10 @@
 
 #include <raft.h>
 
-#define NEAR_SIDE 007u
-#define FAR_SIDE  070u
-#define ZONES     3u
-#define STEP_US   10000u
+constexpr unsigned NEAR_SIDE = 007;
+constexpr unsigned FAR_SIDE = 070;
+constexpr unsigned ZONES = 3;
+constexpr unsigned STEP_US = 10000;
 
 static bool is_seed_of_kind(unsigned kind)
 {

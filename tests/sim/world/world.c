@@ -10,12 +10,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#define SECOND       1000000u
-#define SLICE_US     50000u
-#define FORM_US      (40u * SECOND)
-#define TROUBLE_US   (6u * SECOND)
-#define LIVENESS_US  (60u * SECOND)
-#define DELAY_MAX_US 2000u
+constexpr unsigned SECOND = 1000000;
+constexpr unsigned SLICE_US = 50000;
+constexpr unsigned FORM_US = 40u * SECOND;
+constexpr unsigned TROUBLE_US = 6u * SECOND;
+constexpr unsigned LIVENESS_US = 60u * SECOND;
+constexpr unsigned DELAY_MAX_US = 2000;
 
 static struct world world;
 

@@ -11,16 +11,16 @@
 
 #include <string.h>
 
-#define SECOND      1000000u
-#define MONTH_MS    (30ull * 24 * 3600 * 1000)
-#define LIVENESS_US (120u * SECOND)
-#define START_US    1500000u
+constexpr unsigned SECOND = 1000000;
+constexpr uint64_t MONTH_MS = 30ull * 24 * 3600 * 1000;
+constexpr unsigned LIVENESS_US = 120u * SECOND;
+constexpr unsigned START_US = 1500000;
 /* Running members have renewed their certificates after half of five years, and have a moment for
  * that between two leaps. */
-#define MONTHS_MAX 20u
-#define SYNCS_MAX  16u /* The most disk syncs in one renewal. */
+constexpr unsigned MONTHS_MAX = 20;
+constexpr unsigned SYNCS_MAX = 16; /* The most disk syncs in one renewal. */
 /* Longer than a certificate is valid. */
-#define MONTHS_ALONE 66u
+constexpr unsigned MONTHS_ALONE = 66;
 
 static struct host *any_host(void)
 {

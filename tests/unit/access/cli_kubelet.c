@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-#define NOW_MS 1800000000000ull
+constexpr uint64_t NOW_MS = 1800000000000;
 
 static void test_kubelet__finds_the_registry_in_an_image(void **)
 {

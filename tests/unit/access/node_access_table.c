@@ -7,11 +7,11 @@
 
 #include <string.h>
 
-#define GET    (HTTP_GET_ | HTTP_HEAD_)
-#define PUT    HTTP_PUT_
-#define POST   HTTP_POST_
-#define PATCH  HTTP_PATCH_
-#define DELETE HTTP_DELETE_
+constexpr int GET = HTTP_GET_ | HTTP_HEAD_;
+constexpr int PUT = HTTP_PUT_;
+constexpr int POST = HTTP_POST_;
+constexpr int PATCH = HTTP_PATCH_;
+constexpr int DELETE = HTTP_DELETE_;
 
 static const struct expected {
     unsigned methods;

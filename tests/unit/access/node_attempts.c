@@ -157,7 +157,7 @@ static void test_attempts__the_load_of_account_and_network_fades(void **)
     attempts_close(attempts);
 }
 
-#define RIVALS 4 /* This many pairs with the same first bytes have room. */
+constexpr int RIVALS = 4; /* This many pairs with the same first bytes have room. */
 
 static struct attempt_origin rival(size_t number)
 {

@@ -14,9 +14,9 @@
 
 #include <time.h>
 
-#define USERS  40u
-#define GROUPS 12u
-#define GRANTS 6u
+constexpr unsigned USERS = 40;
+constexpr unsigned GROUPS = 12;
+constexpr unsigned GRANTS = 6;
 
 static const char *const globs[] = {"**",      "*",          "dev/**", "dev/*", "dev/web",
                                     "prod/**", "prod/web/*", "web",    "*/web", "lib/**/x"};
@@ -240,15 +240,15 @@ static void test_decision__explanation_and_rules_agree(void **)
 /* To store them is most of the work, and with a sanitizer a tenth is enough: a decision that reads
  * them all would still take longer than allowed. */
 #ifdef __SANITIZE_ADDRESS__
-#define MANY_USERS 1000u
+constexpr unsigned MANY_USERS = 1000;
 #else
-#define MANY_USERS 10000u
+constexpr unsigned MANY_USERS = 10000;
 #endif
-#define MANY_GROUPS (MANY_USERS / 10)
-#define MANY_GRANTS 100u
-#define ROUNDS      (10 * MANY_USERS)
+constexpr unsigned MANY_GROUPS = MANY_USERS / 10;
+constexpr unsigned MANY_GRANTS = 100;
+constexpr unsigned ROUNDS = 10 * MANY_USERS;
 /* The aim is 10 us; sanitizers take their time. */
-#define DECISION_US_MOST 300u
+constexpr unsigned DECISION_US_MOST = 300;
 
 static void pack_many(struct buffer *out, unsigned number)
 {

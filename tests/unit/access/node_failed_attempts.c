@@ -191,8 +191,8 @@ static void test_failed_attempts__people_are_remembered_while_there_is_room(void
     failed_attempts_close(failed_attempts);
 }
 
-#define MEMBERS 7u
-#define VOTES   10u
+constexpr unsigned MEMBERS = 7;
+constexpr unsigned VOTES = 10;
 
 struct model_vote {
     struct guess guess;

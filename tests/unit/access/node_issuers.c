@@ -19,7 +19,7 @@
 #include <openssl/rsa.h>
 #include <string.h>
 
-#define NOW_S 1800000000u
+constexpr unsigned NOW_S = 1800000000;
 
 /* --- an issuer -------------------------------------------------------------------------------- */
 

@@ -18,6 +18,8 @@
 #include "tests/lib/access_fixture.h"
 #include "tests/lib/small_server.h"
 
+#include <inttypes.h>
+
 static struct {
     bool is_leader, was_asked;
     unsigned n_proposed;
@@ -89,8 +91,8 @@ static struct token_text sign_as(const struct signer *signer, const char *algori
     buffer_init(&token, sizeof out.text - 1);
     append_part(&token, access_json("{'alg':'%s','kid':'%s'}", algorithm, signer->id));
     buffer_append_string(&token, ".");
-    append_part(&token, access_json("{'iss':'%s','iat':%llu,'exp':%llu,%s}", url, ACCESS_NOW_S,
-                                    ACCESS_NOW_S + 7200, claims));
+    append_part(&token, access_json("{'iss':'%s','iat':%" PRIu64 ",'exp':%" PRIu64 ",%s}", url,
+                                    ACCESS_NOW_S, ACCESS_NOW_S + 7200, claims));
     signature_sign(signer->private_key, buffer_view(&token), signature);
     buffer_append_string(&token, ".");
     base64_encode_url(bytes_of(signature, sizeof signature), &token);

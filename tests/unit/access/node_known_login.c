@@ -13,7 +13,7 @@
 #include "store/catalog/access/users.h"
 #include "tests/lib/catalog_fixture.h"
 
-#define DAY    (24ull * 3600 * 1000)
+constexpr uint64_t DAY = 24 * 3600 * 1000;
 #define HEADER "Basic bm90IGRlY29kZWQgYWdhaW4="
 
 static const uint8_t no_grants[] = {0x90}, zeros[32];

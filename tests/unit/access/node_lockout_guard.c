@@ -8,8 +8,8 @@
 #include "node/access/logins.h"
 #include "tests/lib/blob_cluster.h"
 
-#define AT_ONCE 8u /* By each node. */
-#define RIGHT   200
+constexpr unsigned AT_ONCE = 8; /* By each node. */
+constexpr int RIGHT = 200;
 
 static struct {
     pthread_mutex_t lock;

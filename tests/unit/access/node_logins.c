@@ -9,7 +9,7 @@
 #include "node/core/worker.h"
 #include "tests/lib/catalog_fixture.h"
 
-#define WAITING (LOGINS_HASHES_MAX + LOGINS_QUEUE_MAX)
+constexpr int WAITING = LOGINS_HASHES_MAX + LOGINS_QUEUE_MAX;
 
 /* A node whose queue is full of checks from network 1. */
 struct crowded_node {

@@ -15,7 +15,7 @@
 #include "store/catalog/scans/scanners.h"
 #include "tests/lib/access_fixture.h"
 
-#define DAY_MS (24 * HOUR_MS)
+constexpr uint64_t DAY_MS = 24 * HOUR_MS;
 
 /* Holds any of these texts. */
 struct presented {

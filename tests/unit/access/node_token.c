@@ -15,7 +15,7 @@
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fixture.h"
 
-#define NOW_S 2000000u
+constexpr unsigned NOW_S = 2000000;
 
 struct fixture {
     struct catalog_fixture catalog;

@@ -22,7 +22,7 @@
 
 #include <string.h>
 
-#define HOUR_MS    (UINT64_C(3600) * 1000)
+constexpr uint64_t HOUR_MS = 3600 * 1000;
 #define NO_MEMBERS BYTES_LITERAL("\x90")
 #define CLUSTER    "0123456789abcdef0123456789abcdef"
 #define BCRYPT     "$2y$10$01234567890123456789012345678901234567890123456789012"

@@ -9,7 +9,7 @@
 
 #include <ctype.h>
 
-#define TEXT_MAX 200
+constexpr int TEXT_MAX = 200;
 
 static void test_check__new_names_are_plain_and_old_ones_stay(void **)
 {

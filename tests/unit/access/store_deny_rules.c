@@ -9,7 +9,7 @@
 #include "store/catalog/level.h"
 #include "tests/lib/catalog_fixture.h"
 
-#define ROUNDS 400u
+constexpr unsigned ROUNDS = 400;
 
 static const char *const names[] = {"dev/pay", "dev/pay-api", "dev/web", "old/pay"};
 static const char *const globs[] = {"dev/pay", "dev/pay*", "dev/**", "*/pay", "old/*", "dev/web"};

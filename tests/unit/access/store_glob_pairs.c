@@ -4,9 +4,9 @@
 #include "store/catalog/name.h"
 #include "tests/lib/catalog_fixture.h"
 
-#define N_GLOBS 341u  /* All texts of up to 4 of "ab/" and the star. */
-#define N_NAMES 1093u /* All texts of up to 6 of "ab/". */
-#define N_WORDS ((N_NAMES + 63) / 64)
+constexpr unsigned N_GLOBS = 341;  /* All texts of up to 4 of "ab/" and the star. */
+constexpr unsigned N_NAMES = 1093; /* All texts of up to 6 of "ab/". */
+constexpr unsigned N_WORDS = (N_NAMES + 63) / 64;
 
 /* The text with this number, among those that consist of the first n_letters letters. */
 static struct bytes text_at(unsigned number, unsigned n_letters, char out[8])

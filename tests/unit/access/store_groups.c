@@ -99,7 +99,7 @@ static void end(struct catalog_fixture *fixture)
 }
 
 #define MEMBERS(...) ((const char *const[]){__VA_ARGS__ __VA_OPT__(, ) NULL})
-#define PUSH         (ACTION_PUSH | ACTIONS_PUSH | ACTION_LEASE)
+constexpr int PUSH = ACTION_PUSH | ACTIONS_PUSH | ACTION_LEASE;
 
 static void test_groups__members_have_their_grants(void **)
 {
@@ -191,7 +191,7 @@ static void test_groups__one_member_is_not_in_too_many(void **)
     end(&fixture);
 }
 
-#define NESTED 20
+constexpr int NESTED = 20;
 
 static void test_groups__contain_groups_only_so_often(void **)
 {

@@ -11,7 +11,7 @@
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fixture.h"
 
-#define HOUR (3600ull * 1000)
+constexpr uint64_t HOUR = 3600 * 1000;
 
 static const uint8_t none[] = {0x90}, salt[16] = {1};
 

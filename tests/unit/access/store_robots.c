@@ -12,7 +12,7 @@
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/next_command.h"
 
-#define DAY (24ull * 3600 * 1000)
+constexpr uint64_t DAY = 24 * 3600 * 1000;
 
 static const uint8_t none[] = {0x90};
 

@@ -19,11 +19,11 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#define SEEDS        60u
-#define BACKUPS_MAX  16u
-#define CLUSTERS_MAX 6u
-#define BLOBS        12u
-#define BIT(n)       (UINT32_C(1) << (n))
+constexpr unsigned SEEDS = 60;
+constexpr unsigned BACKUPS_MAX = 16;
+constexpr unsigned CLUSTERS_MAX = 6;
+constexpr unsigned BLOBS = 12;
+#define BIT(n) (UINT32_C(1) << (n))
 
 /* A cluster at one moment. */
 struct moment {

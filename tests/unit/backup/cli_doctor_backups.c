@@ -7,8 +7,8 @@
 
 #include <string.h>
 
-#define DAY_MS (24ull * 3600 * 1000)
-#define NOW_MS (20000 * DAY_MS)
+constexpr uint64_t DAY_MS = 24 * 3600 * 1000;
+constexpr uint64_t NOW_MS = 20000 * DAY_MS;
 
 enum { NEVER = -1, OLD_NODE = -2, OLD_NODE_WITH_BUCKET = -3 };
 

@@ -21,12 +21,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define PATH_SIZE     300
+constexpr int PATH_SIZE = 300;
 #define MANIFEST_TYPE "application/vnd.oci.image.manifest.v1+json"
 #define PAYLOAD_TYPE  "application/vnd.in-toto+json"
 
 /* A layout that is being made: blobs in memory, then written by layout_writer. */
-#define BLOBS_MAX 8
+constexpr int BLOBS_MAX = 8;
 
 struct made {
     char directory[64], path[PATH_SIZE];

@@ -13,8 +13,8 @@
 #include <zlib.h>
 #include <zstd.h>
 
-#define BUFFER_LIMIT ((size_t)8 << 20)
-#define PIECE_SIZE   ((size_t)256 << 10) /* As in spool.c. */
+constexpr size_t BUFFER_LIMIT = 8 << 20;
+constexpr size_t PIECE_SIZE = 256 << 10; /* As in spool.c. */
 
 /* Appends one member, or frame. */
 typedef void (*packer)(struct buffer *out, struct bytes plain);

@@ -13,8 +13,8 @@
 #include "store/catalog/stamps.h"
 #include "tests/lib/catalog_fixture.h"
 
-#define HOUR_MS   (3600u * 1000)
-#define MINUTE_MS (60u * 1000)
+constexpr unsigned HOUR_MS = 3600 * 1000;
+constexpr unsigned MINUTE_MS = 60 * 1000;
 
 /* --- backup.put ------------------------------------------------------------------------------- */
 

@@ -13,9 +13,9 @@
 #include <stdckdint.h>
 #include <stdio.h>
 
-#define ROUNDS  20000u
-#define HOUR_MS UINT64_C(3600000)
-#define DAY_MS  (24 * HOUR_MS)
+constexpr unsigned ROUNDS = 20000;
+constexpr uint64_t HOUR_MS = 3600000;
+constexpr uint64_t DAY_MS = 24 * HOUR_MS;
 
 /* Below limit; the same in every run. */
 static uint64_t draw(uint64_t limit)

@@ -14,10 +14,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define COLUMNS     80
-#define SUMMARY_MAX 56
-#define EXAMPLE_MAX 1024
-#define WORDS_MAX   64
+constexpr int COLUMNS = 80;
+constexpr int SUMMARY_MAX = 56;
+constexpr int EXAMPLE_MAX = 1024;
+constexpr int WORDS_MAX = 64;
 
 /* Lists have a comma before and after each entry. */
 

@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define MIB (UINT64_C(1) << 20)
+constexpr uint64_t MIB = 1 << 20;
 
 /* The caller frees the text. */
 static char *laid_out(const char *const *cells, size_t n, size_t columns, size_t width)

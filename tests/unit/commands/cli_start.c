@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define RAN 100 /* No exit code of the start itself. */
+constexpr int RAN = 100; /* No exit code of the start itself. */
 
 static struct options {
     const char *text;

@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define TEXT_MAX ((size_t)1024 * 1024)
+constexpr size_t TEXT_MAX = 1024 * 1024;
 
 static void expect(const char *yaml, const char *json)
 {

@@ -11,8 +11,8 @@
 #include "store/catalog/stage_rules.h"
 #include "tests/lib/catalog_fixture.h"
 
-#define TEXT_MAX 64
-#define NAMES_N  2000u
+constexpr int TEXT_MAX = 64;
+constexpr unsigned NAMES_N = 2000;
 
 static unsigned seed;
 static void (*step)(struct catalog_txn *txn);

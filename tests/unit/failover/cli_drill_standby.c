@@ -17,7 +17,7 @@
 
 #include <stdlib.h>
 
-#define FAR   2 /* The index of the standby node. */
+constexpr int FAR = 2; /* The index of the standby node. */
 #define EMPTY "sha256:44136fa355b3678a1146ad16f7e8649e94fb4fc21fe77e8310c060f61caaff8a"
 
 static json_t *member_of(const char *name, bool is_standby)

@@ -6,10 +6,10 @@
 
 #include <stdlib.h>
 
-#define TICK_MS 250u
-#define SELF    5u /* The members 1 to 3 are in the other site. */
-#define FIRST   4u /* It comes before SELF in the order of the blob's slot. */
-#define FAR_SET 7u
+constexpr unsigned TICK_MS = 250;
+constexpr unsigned SELF = 5;  /* The members 1 to 3 are in the other site. */
+constexpr unsigned FIRST = 4; /* It comes before SELF in the order of the blob's slot. */
+constexpr unsigned FAR_SET = 7;
 
 static const uint64_t far[] = {1, 2, 3};
 static const struct blob_record blob = {.size = 1000, .holders = {1, 2}, .n_holders = 2};

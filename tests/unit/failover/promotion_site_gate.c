@@ -10,8 +10,8 @@
 #include "tests/lib/promotion_fixture.h"
 #include "tests/lib/site_fixture.h"
 
-#define WEB     "dev/shop/web"
-#define STANDBY 9
+#define WEB "dev/shop/web"
+constexpr int STANDBY = 9;
 
 static enum error put_gate(struct catalog_fixture *fixture, const char *members)
 {

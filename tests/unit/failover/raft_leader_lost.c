@@ -18,8 +18,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define HEARTBEAT_MS        80u
-#define ELECTION_TIMEOUT_MS 4000u
+constexpr unsigned HEARTBEAT_MS = 80;
+constexpr unsigned ELECTION_TIMEOUT_MS = 4000;
 
 struct wish {
     uv_timer_t timer;

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define LIMIT ((size_t)1 << 20)
+constexpr size_t LIMIT = 1 << 20;
 
 #define LIST(components) "{\"bomFormat\": \"CycloneDX\", \"components\": [" components "]}"
 #define SYSTEM(ref, name)                                                                          \

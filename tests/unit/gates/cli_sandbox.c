@@ -17,7 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define MIB ((uint64_t)1 << 20)
+constexpr uint64_t MIB = 1 << 20;
 
 static struct buffer output;
 static struct reason why;

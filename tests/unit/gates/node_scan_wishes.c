@@ -10,7 +10,7 @@
 /* The search for the scans that promotions wait for reads few promotions at a time, and only those
  * that matter. */
 
-#define OPEN (2 * WISHES_STEP_IMAGES + 3)
+constexpr unsigned OPEN = 2 * WISHES_STEP_IMAGES + 3;
 
 struct pass {
     uint64_t n_read, n_wanted, n_steps;

@@ -5,8 +5,8 @@
 
 /* The parser of the lists of images in Helm charts. */
 
-#define DIGEST           "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
-#define TEXT_MAX         16384
+#define DIGEST "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
+constexpr int TEXT_MAX = 16384;
 #define PICK(fuzz, list) (list)[fuzz_number(fuzz, sizeof(list) / sizeof(list)[0])]
 
 /* Each reference, with its parts as note_image() writes them. */

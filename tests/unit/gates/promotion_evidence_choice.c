@@ -13,10 +13,10 @@
 #define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
 #define PUSH(...)       query_push(fixture, (struct query_manifest){__VA_ARGS__})
 
-#define PIECES_MAX 4
-#define OLD_KEYS   "'keys':{'ci':{'pem':'old'},'scan':{'pem':'y'}}"
-#define SPDX       "https://spdx.dev/Document"
-#define VULNS      "https://in-toto.io/attestation/vulns/v0.2"
+constexpr int PIECES_MAX = 4;
+#define OLD_KEYS "'keys':{'ci':{'pem':'old'},'scan':{'pem':'y'}}"
+#define SPDX     "https://spdx.dev/Document"
+#define VULNS    "https://in-toto.io/attestation/vulns/v0.2"
 /* A pipeline with the same keys and no gates, for the repositories dev/TEAM/NAME. */
 #define PIPELINE_FOR(team)                                                                         \
     "{" KEYS ",'stages':[{'name':'dev','repos':'dev/" team "/*','write':'open'},"                  \

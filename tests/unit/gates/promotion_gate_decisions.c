@@ -27,7 +27,7 @@
 #define ONLY_WASM    "'type':'shape','artifactTypes':['" WASM "']"
 #define ONLY_AMD     "'type':'shape','platforms':{'require':['" AMD "'],'exact':true}"
 #define TOP_LEVEL    "'type':'shape','topLevelOnly':true"
-#define BEFORE_PARTS (IMAGE_PARTS_LEVEL - 1)
+constexpr unsigned BEFORE_PARTS = IMAGE_PARTS_LEVEL - 1;
 
 /* The manifests that the indexes of the table are made of. */
 static void push_parts(struct catalog_fixture *fixture)

@@ -544,7 +544,7 @@ static const struct row rows[] = {
 };
 /* clang-format on */
 
-#define ROWS_N (sizeof rows / sizeof rows[0])
+constexpr size_t ROWS_N = sizeof rows / sizeof rows[0];
 
 /* Returns false, and says why, if the promotion does not end with the code; "": it commits. */
 static bool ends_with(const struct row *row, const char *flaw, const struct cell *cell)

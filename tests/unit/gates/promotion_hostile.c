@@ -97,7 +97,7 @@ static const struct {
     {"timestamp-refused", "TIMESTAMP_INVALID"},
 };
 
-#define INPUTS_N (sizeof inputs / sizeof inputs[0])
+constexpr size_t INPUTS_N = sizeof inputs / sizeof inputs[0];
 
 static struct bytes read_input(const char *file, uint8_t *out, size_t size)
 {

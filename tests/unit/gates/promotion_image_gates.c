@@ -12,7 +12,7 @@
 /* Gates about where an image comes from: base-image, and the topLevelOnly of shape. */
 
 #define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
-#define LAYERS_MAX      8
+constexpr int LAYERS_MAX = 8;
 /* As of something that is attached to another image. */
 #define ATTACHMENT "sha256-e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855.sbom"
 

@@ -12,8 +12,8 @@
 #define WORKFLOW                                                                                   \
     "https://github.com/acme-corporation/shop-checkout-service/.github/workflows/"                 \
     "build-sign-and-publish-container-images.yml@refs/heads/release/2026-spring-campaign"
-#define LOGIN  "https://token.actions.githubusercontent.com"
-#define DAY_MS ((uint64_t)24 * 3600 * 1000)
+#define LOGIN "https://token.actions.githubusercontent.com"
+constexpr uint64_t DAY_MS = 24 * 3600 * 1000;
 
 /* As GitHub's: chains of one root, each for its time. The signer's certificate has ended. */
 struct scene {

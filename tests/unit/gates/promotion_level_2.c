@@ -11,7 +11,7 @@
 /* Gates in a cluster of feature level 2, where members of that release apply the same log: all have
  * to come to the same answer. The answers and texts here are those of that release. */
 
-#define LEVEL_2 2u
+constexpr unsigned LEVEL_2 = 2;
 
 #define VULNS            "https://in-toto.io/attestation/vulns/v0.2"
 #define SCAN(time, more) "{\"time\":\"1970-01-01T" time "Z\",\"scanner\":\"grype\"," more "}"

@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define SOURCES_SIZE (4u << 20)
+constexpr unsigned SOURCES_SIZE = 4 << 20;
 
 /* rows: a stored text and the shown one, which is NULL if it is the same; the last row is empty. */
 static void assert_rows(const char *(*reword)(const char *, char *, size_t),

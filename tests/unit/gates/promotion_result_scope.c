@@ -17,9 +17,9 @@
 /* Checks and signed results belong to their pipeline, and routine work lifts no failure. Two teams
  * have the same image, the same reporters and, at first, the same keys. */
 
-#define PIECES_MAX 256
-#define SEEDS      SEEDS_OF(20u)
-#define STEPS      60
+constexpr int PIECES_MAX = 256;
+#define SEEDS SEEDS_OF(20u)
+constexpr int STEPS = 60;
 
 enum { CI, TESTER, N_AUTHORS };
 

@@ -23,9 +23,9 @@
 #define LIMIT(members) GATE("vulnerabilities", ",\"max\":{\"high\":0}" members)
 #define IGNORE(until)                                                                              \
     ",\"ignore\":[{\"cve\":\"CVE-1\",\"reason\":\"unused\",\"until\":\"" until "\"}]"
-#define ONE     HIGH("\"CVE-1 libssl3\"")
-#define OTHER   HIGH("\"CVE-2 libssl3\"")
-#define DAY_MS  (24ull * 3600 * 1000)
+#define ONE   HIGH("\"CVE-1 libssl3\"")
+#define OTHER HIGH("\"CVE-2 libssl3\"")
+constexpr uint64_t DAY_MS = 24 * 3600 * 1000;
 #define OPENVEX "https://openvex.dev/ns/v0.2.0"
 #define STATEMENT(status, time)                                                                    \
     "{\"vex\":{\"statements\":[{\"ids\":[\"CVE-1\"],\"status\":\"" status "\",\"time\":\"" time    \

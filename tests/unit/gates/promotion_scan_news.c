@@ -11,7 +11,7 @@
 
 /* Who is told of a scanner's new result, and how often. */
 
-#define DAY_MS (24 * HOUR_MS)
+constexpr uint64_t DAY_MS = 24 * HOUR_MS;
 #define GATES                                                                                      \
     GATE("vulnerabilities", ",\"max\":{\"high\":0}")                                               \
     ",{\"id\":\"ok\",\"type\":\"approvals\",\"rules\":[{\"min\":2}]}"

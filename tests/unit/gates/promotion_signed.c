@@ -15,7 +15,7 @@
 
 #include <dirent.h>
 
-#define FILE_MAX 262144
+constexpr int FILE_MAX = 262144;
 
 static const char *directory = "tests/signed";
 

@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define NAMES_MAX       3
-#define PIECES_MAX      3
+constexpr int NAMES_MAX = 3;
+constexpr int PIECES_MAX = 3;
 #define THREE_KEYS(pem) "'keys':{'a':{'pem':'" pem "'},'b':{'pem':'y'},'c':{'pem':'z'}}"
 
 /* One signature, by a certificate that was made for it. */

@@ -10,7 +10,7 @@
 #include <openssl/ct.h>
 
 #define LOG_ID "the log"
-#define NOW_S  ((long)(NOW_MS / 1000))
+constexpr long NOW_S = NOW_MS / 1000;
 #define OLDEST "application/vnd.dev.sigstore.bundle+json;version=0.1"
 
 enum part { RIGHT, ABSENT, UNKNOWN, FORGED, OF_ANOTHER, LATE, EARLY };

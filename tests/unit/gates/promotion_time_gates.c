@@ -6,7 +6,7 @@
 
 #define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)
 #define PUSH(...)       query_push(fixture, (struct query_manifest){__VA_ARGS__})
-#define DAY_MS          (24 * HOUR_MS)
+constexpr uint64_t DAY_MS = 24 * HOUR_MS;
 
 /* --- soak ------------------------------------------------------------------------------------- */
 

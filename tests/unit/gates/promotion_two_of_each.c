@@ -53,7 +53,7 @@ struct row {
 
 /* --- steps that rows take --------------------------------------------------------------------- */
 
-#define THIRD_NODE 3
+constexpr int THIRD_NODE = 3;
 
 static void push_two_bases(struct catalog_fixture *fixture)
 {
@@ -645,7 +645,7 @@ static const struct row rows[] = {
 };
 /* clang-format on */
 
-#define ROWS_N (sizeof rows / sizeof rows[0])
+constexpr size_t ROWS_N = sizeof rows / sizeof rows[0];
 
 /* --- running a row ---------------------------------------------------------------------------- */
 

@@ -5,7 +5,7 @@
 #include "tests/lib/audit_fixture.h"
 #include "tests/lib/registry_scan_fixture.h"
 
-#define MINUTE_MS ((uint64_t)60 * 1000)
+constexpr uint64_t MINUTE_MS = 60 * 1000;
 
 /* The secret of each webhook has the name of its gate. */
 #define HOOK(id, more)                                                                             \

@@ -16,9 +16,9 @@
 #include "store/catalog/scans/scans.h"
 #include "tests/lib/catalog_fixture.h"
 
-#define WEB    "dev/web"
-#define OTHER  "dev/other"
-#define DAY_MS (24ull * 3600 * 1000)
+#define WEB   "dev/web"
+#define OTHER "dev/other"
+constexpr uint64_t DAY_MS = 24 * 3600 * 1000;
 
 static struct catalog_fixture fixture;
 static struct buffer command, patterns;

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define LINES 3000u /* These lines of 1 kB are more than a pipe and the queue hold. */
+constexpr unsigned LINES = 3000; /* These lines of 1 kB are more than a pipe and the queue hold. */
 
 static void test_writer__drops_and_counts_lines_for_a_full_pipe(void **)
 {

@@ -10,7 +10,7 @@
 #include <unistd.h>
 #include <uv.h>
 
-#define MS UINT64_C(1000000)
+constexpr uint64_t MS = 1000000;
 
 static const struct turn_cause route = {"GET", "/v2/"}, job = {"job", "content/repair.c"};
 

@@ -5,7 +5,7 @@
 #include "cli/doctor/trusted_roots.h"
 #include "tests/lib/x509_fixture.h"
 
-#define DAY_S (24 * 3600L)
+constexpr long DAY_S = 24 * 3600;
 
 /* The days from now until the entry and its certificate end; 0: the entry has no end. */
 struct listed {

@@ -10,7 +10,7 @@
 
 #include <uv.h>
 
-#define HOUR_MS 3600000u
+constexpr unsigned HOUR_MS = 3600000;
 
 struct owner {
     uv_loop_t loop;
@@ -102,7 +102,7 @@ static void test_periodic__a_close_waits_for_all_work_and_ends_the_ticks(void **
     assert_int_equal(owner.ticks, 0);
 }
 
-#define LONG_TICK_MS 10u
+constexpr unsigned LONG_TICK_MS = 10;
 
 static void long_tick(struct periodic *job)
 {

@@ -13,7 +13,7 @@
 #include <stdatomic.h>
 #include <sys/socket.h>
 
-#define BODY_SIZE (700u * 1024)
+constexpr unsigned BODY_SIZE = 700 * 1024;
 
 /* --- the other side --------------------------------------------------------------------------- */
 

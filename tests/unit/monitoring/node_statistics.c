@@ -86,7 +86,7 @@ static void test_periods__old_ones_go_and_a_level_lasts(void **)
 
 /* --- the tally -------------------------------------------------------------------------------- */
 
-#define NAMES ((size_t)2 * TALLY_SLOTS)
+constexpr size_t NAMES = (size_t)2 * TALLY_SLOTS;
 
 struct race {
     struct tally *tally;

@@ -11,9 +11,9 @@
 
 #include <string.h>
 
-#define N_LOGS   5
-#define LOG_MAX  64
-#define TERM_MAX 12
+constexpr int N_LOGS = 5;
+constexpr int LOG_MAX = 64;
+constexpr int TERM_MAX = 12;
 
 static uint64_t seed;
 

@@ -20,7 +20,7 @@
 /* Certificates between nodes end, and CAs are replaced. */
 
 #define CLUSTER "0123456789abcdef0123456789abcdef"
-#define YEAR_MS (366ull * 24 * 3600 * 1000)
+constexpr uint64_t YEAR_MS = 366ull * 24 * 3600 * 1000;
 
 /* Three CAs, each in the place of the one before, and what vouches for the later two. */
 struct generations {

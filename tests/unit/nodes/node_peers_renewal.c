@@ -12,7 +12,7 @@
 #include <stdatomic.h>
 #include <unistd.h>
 
-#define PEM_SIZE 65536u
+constexpr unsigned PEM_SIZE = 65536;
 
 /* New TLS identity for one node. */
 struct renewal {

@@ -18,7 +18,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define YEAR_MS (365ull * 24 * 3600 * 1000)
+constexpr uint64_t YEAR_MS = 365ull * 24 * 3600 * 1000;
 
 /* A member and the catalog of its cluster. */
 struct fixture {

@@ -21,10 +21,10 @@
 #include <string.h>
 
 #define CLUSTER "0123456789abcdef0123456789abcdef"
-#define MEMBERS 4u
-#define SEEDS   SEEDS_OF(12u)
-#define STEPS   60u
-#define DAY_MS  (24ull * 3600 * 1000)
+constexpr unsigned MEMBERS = 4;
+#define SEEDS SEEDS_OF(12u)
+constexpr unsigned STEPS = 60;
+constexpr uint64_t DAY_MS = 24 * 3600 * 1000;
 
 struct member {
     struct cluster_files files;

@@ -6,7 +6,7 @@
 
 #include <signal.h>
 
-#define WRITES 20u
+constexpr unsigned WRITES = 20;
 
 static void test_announce__every_follower_applies_without_waiting_for_a_heartbeat(void **)
 {

@@ -7,8 +7,8 @@
 #include "raft/surviving_state.h"
 #include "tests/lib/storage_fixture.h"
 
-#define INDEX 70000u
-#define TERM  41u
+constexpr unsigned INDEX = 70000;
+constexpr unsigned TERM = 41;
 
 static const char content[] = "all that the machine knows";
 

@@ -21,12 +21,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#define N_MEMBERS           3
-#define HEARTBEAT_MS        80u
-#define ELECTION_TIMEOUT_MS 600u
+constexpr int N_MEMBERS = 3;
+constexpr unsigned HEARTBEAT_MS = 80;
+constexpr unsigned ELECTION_TIMEOUT_MS = 600;
 /* Longer than a link may be silent (3 s), and than a status or a report is believed (3.5 s). */
-#define LONG_MS 4000u
-#define FOREVER UINT64_MAX
+constexpr unsigned LONG_MS = 4000;
+constexpr uint64_t FOREVER = UINT64_MAX;
 
 /* How a member applies the entry: it reports progress for some time, and may then hang. */
 struct work {

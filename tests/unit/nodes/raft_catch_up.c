@@ -10,7 +10,7 @@
 #include <signal.h>
 #include <stdatomic.h>
 
-#define COMMAND_BYTES (64u * 1024)
+constexpr unsigned COMMAND_BYTES = 64 * 1024;
 
 static struct {
     struct cluster cluster;

@@ -380,7 +380,7 @@ static void test_consensus__commands_count_for_a_snapshot(void **)
     cluster_close(&cluster);
 }
 
-#define LARGE ((size_t)500 * 1024)
+constexpr size_t LARGE = 500 * 1024;
 
 static bool has_no_view(void *data)
 {

@@ -8,8 +8,8 @@
 
 #include <stdlib.h>
 
-#define ENTRIES       5
-#define RANDOM_ROUNDS 100000
+constexpr int ENTRIES = 5;
+constexpr int RANDOM_ROUNDS = 100000;
 
 static uint8_t entry_data[ENTRIES][64];
 

@@ -3,7 +3,7 @@
 
 /* The median of clocks: one that is a day off is never it, and of two the earlier counts. */
 
-#define DAY ((int64_t)86400000)
+constexpr int64_t DAY = 86400000;
 
 static int64_t median(int64_t a, int64_t b, int64_t c, size_t n)
 {

@@ -10,7 +10,7 @@
 
 #include <signal.h>
 
-#define WRITES 20u
+constexpr unsigned WRITES = 20;
 
 static struct cluster cluster;
 

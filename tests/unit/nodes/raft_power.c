@@ -16,8 +16,8 @@
  * with a volatile cache would, and take back the last renames that no sync of a directory covered.
  * A child runs and dies; the parent looks at what is left. */
 
-#define SECTOR       512
-#define EXIT_WENT_ON 4 /* Though the fault struck. */
+constexpr int SECTOR = 512;
+constexpr int EXIT_WENT_ON = 4; /* Though the fault struck. */
 
 enum fault { FAULT_NONE, FAULT_EIO, FAULT_CUT };
 

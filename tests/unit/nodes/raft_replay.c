@@ -11,8 +11,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define ENTRIES  100u
-#define APPLY_US 4000u /* So that all of them take many turns. */
+constexpr unsigned ENTRIES = 100;
+constexpr unsigned APPLY_US = 4000; /* So that all of them take many turns. */
 
 static bool is_slow;
 

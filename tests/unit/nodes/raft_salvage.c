@@ -5,7 +5,7 @@
 
 /* What can still be read of a log that nobody goes on with, without a change to it. */
 
-#define ENTRIES 1200u
+constexpr unsigned ENTRIES = 1200;
 
 static void fill(struct fixture *f)
 {

@@ -15,7 +15,7 @@
 
 /* What a member of a lost cluster still has, and a cluster of one that begins with it. */
 
-#define ENTRIES 100u
+constexpr unsigned ENTRIES = 100;
 
 struct seen {
     uint64_t first, last, n;

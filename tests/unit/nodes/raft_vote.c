@@ -7,7 +7,7 @@
 
 /* The vote file: a promise that was made is never forgotten, and never replaced by an older one. */
 
-#define SLOT_B 4096
+constexpr int SLOT_B = 4096;
 
 static void test_vote__term_and_vote_come_back(void **)
 {

@@ -14,8 +14,8 @@
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fixture.h"
 
-#define NEXT_KIND  ((enum command_kind)99)
-#define NEXT_LEVEL 70u /* Above every real one. */
+#define NEXT_KIND ((enum command_kind)99)
+constexpr unsigned NEXT_LEVEL = 70; /* Above every real one. */
 
 static void apply_next(const struct command_context *context, struct unpacker *body,
                        struct outcome *)

@@ -11,9 +11,9 @@
 #include "tests/lib/seeds.h"
 
 #define TEST_WRITE ((enum command_kind)900)
-#define N_KEYS     2u
+constexpr unsigned N_KEYS = 2;
 /* Version 0.8 writes and reads no larger frame, its size included. */
-#define OLD_FRAME_MAX (4u * 1024 * 1024)
+constexpr unsigned OLD_FRAME_MAX = 4 * 1024 * 1024;
 
 /* The longest keys make the largest frames. */
 static struct bytes key_of(uint64_t number, uint8_t key[TABLE_KEY_MAX])

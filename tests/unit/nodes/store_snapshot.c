@@ -141,9 +141,9 @@ static void assert_same(struct catalog_fixture *left, struct catalog_fixture *ri
 
 /* One thread: the thread sanitizer has nothing to find here, and takes ten times as long. */
 #ifdef __SANITIZE_THREAD__
-#define FUZZ_COMMANDS 4000
+constexpr int FUZZ_COMMANDS = 4000;
 #else
-#define FUZZ_COMMANDS 20000
+constexpr int FUZZ_COMMANDS = 20000;
 #endif
 
 /* One catalog sees everything. A second one does, and is stopped cleanly and opened now and then. A

@@ -7,13 +7,13 @@
 
 #include <stdlib.h>
 
-#define SEEDS      60u
-#define EPISODES   12u
-#define STAMPS_MAX (EPISODES * 8u)
-#define MINUTE_MS  60000ll
-#define DAY_MS     (1440 * MINUTE_MS)
-#define START_MS   1800000000000ll
-#define SLACK_MS   1000
+constexpr unsigned SEEDS = 60;
+constexpr unsigned EPISODES = 12;
+constexpr unsigned STAMPS_MAX = EPISODES * 8u;
+constexpr int64_t MINUTE_MS = 60000;
+constexpr int64_t DAY_MS = 1440 * MINUTE_MS;
+constexpr int64_t START_MS = 1800000000000;
+constexpr int SLACK_MS = 1000;
 
 struct world {
     struct catalog_fixture fixture;

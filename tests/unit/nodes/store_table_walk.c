@@ -6,8 +6,8 @@
 #include "store/catalog/table_file.h"
 #include "tests/lib/catalog_fixture.h"
 
-#define RECORDS  400u
-#define KEY_SIZE 16u
+constexpr unsigned RECORDS = 400;
+constexpr unsigned KEY_SIZE = 16;
 
 static struct bytes key_of(unsigned number, char text[KEY_SIZE + 1])
 {

@@ -12,7 +12,7 @@
 
 enum kind { SESSION, TOKEN, REFRESH, NOTE, JOIN, STORED, KINDS };
 
-#define ALL       ((1u << KINDS) - 1)
+constexpr unsigned ALL = (1u << KINDS) - 1;
 #define BIT(kind) (1u << (kind))
 
 /* One text of each kind, issued at the same time. */

@@ -11,9 +11,9 @@
 
 /* The search for automatic promotions reads only what has changed, and misses nothing. */
 
-#define TEAMS    30u
-#define SERVICES 20u
-#define LONG     "dev/team3/a-name-that-is-longer-than-the-part-that-a-change-keeps-of-it-"
+constexpr unsigned TEAMS = 30;
+constexpr unsigned SERVICES = 20;
+#define LONG "dev/team3/a-name-that-is-longer-than-the-part-that-a-change-keeps-of-it-"
 
 struct trial {
     struct catalog_fixture *fixture;

@@ -14,8 +14,8 @@
 
 #include <string.h>
 
-#define YEAR_MS ((int64_t)HOUR_MS * 24 * 365)
-#define LIFE_MS (10 * HOUR_MS)
+constexpr int64_t YEAR_MS = HOUR_MS * 24 * 365;
+constexpr uint64_t LIFE_MS = 10 * HOUR_MS;
 #define OLD_KEY BYTES_LITERAL("0123456789abcdef0123456789abcdef")
 #define NEW_KEY BYTES_LITERAL("1123456789abcdef0123456789abcdef")
 

@@ -89,8 +89,8 @@ static void test_distinct__is_refused_where_it_cannot_work(void **state)
 
 /* --- the matching, against trying every way to seat people ------------------------------------ */
 
-#define RULES  3u
-#define PEOPLE 4u
+constexpr unsigned RULES = 3;
+constexpr unsigned PEOPLE = 4;
 
 /* The most seats that the people from first on can fill. */
 static unsigned most_filled(const unsigned *fits, size_t first, size_t n, unsigned *left)

@@ -12,10 +12,10 @@
 #include "store/catalog/content/untagged.h"
 #include "tests/lib/set_fixture.h"
 
-#define DEV      "dev/shop/web"
-#define PROD     "prod/shop/web"
-#define LAPSED   "REQUESTER_NOT_ELIGIBLE"
-#define NO_RIGHT 0u /* As in an open cluster. */
+#define DEV    "dev/shop/web"
+#define PROD   "prod/shop/web"
+#define LAPSED "REQUESTER_NOT_ELIGIBLE"
+constexpr unsigned NO_RIGHT = 0; /* As in an open cluster. */
 
 #define DOCUMENT(supersede)                                                                        \
     "{\"changes\":{\"users\":[\"alice\"]},\"stages\":["                                            \

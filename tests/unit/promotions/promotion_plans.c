@@ -8,7 +8,7 @@
 #include "tests/lib/release_fixture.h"
 #include "tests/lib/virtual_fixture.h"
 
-#define ITEMS_MAX 4
+constexpr int ITEMS_MAX = 4;
 
 /* Plans sort their items by repository, so "api" is the first and "web" the last. */
 static const char *const services[] = {"api", "web"};

@@ -10,8 +10,8 @@
 #include "tests/lib/promotion_fixture.h"
 #include "tests/lib/seeds.h"
 
-#define NAMES         2
-#define DOCUMENT_SIZE 512
+constexpr int NAMES = 2;
+constexpr int DOCUMENT_SIZE = 512;
 
 static const char *const names[NAMES] = {"blue", "green"};
 

@@ -207,7 +207,7 @@ static struct size catalog_size(struct catalog_fixture *fixture)
     return size;
 }
 
-#define MEASURED 60u /* Releases. */
+constexpr unsigned MEASURED = 60; /* Releases. */
 
 /* What MEASURED releases add for good, once the first months are over. */
 static struct size growth(struct catalog_fixture *fixture)

@@ -14,9 +14,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define SEEDS      20u
-#define STEPS      70u
-#define IMAGES_MAX STEPS
+constexpr unsigned SEEDS = 20;
+constexpr unsigned STEPS = 70;
+constexpr unsigned IMAGES_MAX = STEPS;
 #define CHECK_THAT(world, condition)                                                               \
     do {                                                                                           \
         if (!(condition)) {                                                                        \

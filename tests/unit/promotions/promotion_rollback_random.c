@@ -8,8 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define SEEDS 120u
-#define STEPS 14u
+constexpr unsigned SEEDS = 120;
+constexpr unsigned STEPS = 14;
 
 /* Releases are numbered from 1, and 0 stands for none. */
 struct model {

@@ -380,7 +380,7 @@ static void test_history__quotes_the_reason_of_a_rollback(void **state)
     assert_non_null(strstr(set_outcome(set_evaluate(fixture, "C"), HISTORY_CHECK)->text, "INC-7"));
 }
 
-#define N_SERVICES 5 /* The text of the check names fewer. */
+constexpr int N_SERVICES = 5; /* The text of the check names fewer. */
 
 /* Request a version of each service for test. One of them gets another version. */
 static void request_all(struct catalog_fixture *fixture, const char *name, const char *version,

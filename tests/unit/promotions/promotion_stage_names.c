@@ -85,7 +85,7 @@ static const struct kind {
 } kinds[] = {{add_virtual, remove_virtual, "`caisson virtual delete live`"},
              {add_remote, remove_remote, "`caisson remote delete live`"},
              {add_alias, remove_alias, "`caisson alias delete live/web`"}};
-#define KINDS_N (sizeof kinds / sizeof kinds[0])
+constexpr size_t KINDS_N = sizeof kinds / sizeof kinds[0];
 
 static void take_away(struct catalog_fixture *fixture, const struct kind *kind)
 {

@@ -12,7 +12,7 @@
 
 static const char *const waiting[] = {"\"type\":\"soak\",\"min\":\"1h\"",
                                       "\"type\":\"age\",\"minAge\":\"1h\""};
-#define WAITING_N (sizeof waiting / sizeof waiting[0])
+constexpr size_t WAITING_N = sizeof waiting / sizeof waiting[0];
 
 static void put_pipeline(struct catalog_fixture *fixture, const char *repos, const char *gate)
 {

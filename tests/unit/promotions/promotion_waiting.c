@@ -38,9 +38,9 @@
     ",{\"id\":\"v\",\"type\":\"version\",\"scheme\":\"numbers\"}]"
 #define SOAK "\"auto\":\"newest\",\"gates\":[{\"id\":\"s\",\"type\":\"soak\",\"min\":\"36h\"}]"
 
-#define IMAGES_MAX 4
-#define WORLD_MAX  64
-#define TEXT_SIZE  4096
+constexpr int IMAGES_MAX = 4;
+constexpr int WORLD_MAX = 64;
+constexpr int TEXT_SIZE = 4096;
 
 struct world {
     struct catalog_fixture fixture;
@@ -781,8 +781,8 @@ static void test_waiting__level_8_keeps_its_results(void **)
 
 /* --- no automatic item is dropped without a successor ----------------------------------------- */
 
-#define SEEDS  12u
-#define BUILDS (AUTOMATIC_WAITING_MAX - 2) /* No repository reaches the limit. */
+constexpr unsigned SEEDS = 12;
+constexpr int BUILDS = AUTOMATIC_WAITING_MAX - 2; /* No repository reaches the limit. */
 
 /* The test's own record of one image that went to test. */
 struct built {

@@ -12,7 +12,7 @@
 
 /* Promotions are looked at when something that they depend on changed, and not else. */
 
-#define DUE_MAX 256
+constexpr int DUE_MAX = 256;
 
 struct turned {
     size_t evaluations, due, unverified, work;
@@ -82,7 +82,7 @@ static void report(struct catalog_fixture *fixture, const struct digest *digest)
 }
 
 /* 30 promotions of 30 repositories wait: for a soak of an hour, and for people. */
-#define WAITING 30
+constexpr int WAITING = 30;
 
 static void open_many(struct catalog_fixture *fixture, struct digest images[WAITING])
 {

@@ -21,15 +21,17 @@
 #include "tests/lib/prune_fixture.h"
 #include "tests/lib/release_fixture.h"
 
-#define YEAR_MS      (365 * DAY_MS)
-#define KEPT_MS      (10 * DAY_MS) /* By the rule for dev, and by the limit for untagged images. */
-#define UNDO_KEPT_MS (3 * DAY_MS)
-#define RESTORED_MS  (7 * DAY_MS)
-#define MARGIN_MS    120000u /* The catalog does not notice that clocks are set back by a minute. */
-#define IMAGES_MAX   2048u
-#define NONE         IMAGES_MAX
-#define HOLDER       "cluster/eu"
-#define TAGS ",\"tags\":{\"version\":\"semver\",\"channels\":[\"stable\"],\"keepRevisions\":2}"
+constexpr uint64_t YEAR_MS = 365 * DAY_MS;
+constexpr uint64_t KEPT_MS =
+    10 * DAY_MS; /* By the rule for dev, and by the limit for untagged images. */
+constexpr uint64_t UNDO_KEPT_MS = 3 * DAY_MS;
+constexpr uint64_t RESTORED_MS = 7 * DAY_MS;
+constexpr unsigned MARGIN_MS =
+    120000; /* The catalog does not notice that clocks are set back by a minute. */
+constexpr unsigned IMAGES_MAX = 2048;
+constexpr unsigned NONE = IMAGES_MAX;
+#define HOLDER "cluster/eu"
+#define TAGS   ",\"tags\":{\"version\":\"semver\",\"channels\":[\"stable\"],\"keepRevisions\":2}"
 #define CHECK_THAT(world, condition)                                                               \
     do {                                                                                           \
         if (!(condition)) {                                                                        \

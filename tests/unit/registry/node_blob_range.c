@@ -5,7 +5,7 @@
 #include "node/content/blob_range.h"
 #include "tests/lib/test.h"
 
-#define SIZE   1000u
+constexpr unsigned SIZE = 1000;
 #define DIGEST "sha256:e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 
 static struct blob_range read_ok(const char *header, uint64_t size)

@@ -129,7 +129,8 @@ static void test_push__monolithic_empty_and_sha512(void **)
     assert_int_equal(ask_status(2, "GET", target, NULL, BYTES_NONE), 200);
 }
 
-#define CUT_BODY (4u * PIECE_SIZE) /* So that some of it is written and sent before the end. */
+constexpr unsigned CUT_BODY =
+    4u * PIECE_SIZE; /* So that some of it is written and sent before the end. */
 
 struct cut_body {
     const char *location;

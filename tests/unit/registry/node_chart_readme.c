@@ -9,9 +9,9 @@
 
 #include <stdio.h>
 
-#define BLOCK       512u
-#define CONTENT_MAX 2000u
-#define README_MAX  1500u
+constexpr unsigned BLOCK = 512;
+constexpr unsigned CONTENT_MAX = 2000;
+constexpr unsigned README_MAX = 1500;
 
 static const char *const others[] = {"web/Chart.yaml", "web/charts/db/README.md", "README.md",
                                      "web/README.md.orig", "web/templates/readme"};

@@ -16,7 +16,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define SIZE (1024u * 1024 + 1) /* Two chunks. */
+constexpr unsigned SIZE = 1024 * 1024 + 1; /* Two chunks. */
 
 struct fixture {
     struct test_directory directory;

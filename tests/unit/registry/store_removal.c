@@ -11,7 +11,7 @@
 #include "store/catalog/repositories/removal.h"
 #include "tests/lib/catalog_fixture.h"
 
-#define INDEXES 300u
+constexpr unsigned INDEXES = 300;
 
 static enum error remove_part(struct catalog_fixture *fixture, struct removal_result *result)
 {

@@ -350,7 +350,7 @@ static size_t n_intervals(struct catalog_fixture *fixture, const char *repositor
     return n;
 }
 
-#define MOVING_TAGS 100u
+constexpr unsigned MOVING_TAGS = 100;
 
 /* OLD gets the tag "keep", a deleted image "two", and MOVING_TAGS ended intervals per round. */
 static void make_history(struct catalog_fixture *fixture, size_t rounds)

@@ -19,7 +19,7 @@
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/catalog_fuzz.h"
 
-#define STEPS 3000u
+constexpr unsigned STEPS = 3000;
 
 static void add_eviction(struct fuzz *fuzz, struct catalog_fixture *fixture,
                          const struct command_id *id, struct buffer *out)

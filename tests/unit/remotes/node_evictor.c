@@ -10,13 +10,13 @@
 
 #include <sys/statvfs.h>
 
-#define IMAGES_N   20u   /* Each has 100 bytes. Two remotes share them. */
-#define MARK       1000u /* The free space mark. */
-#define ENOUGH     1500u /* The free space that the evictor aims at. */
-#define ROUND_MS   60000u
-#define ROOM_MS    2000u  /* How often the disks and the size of the cache are checked. */
-#define HERE_MS    4000u  /* The pause after an eviction for a layer, */
-#define MEMBERS_MS 15000u /* and after one for a full disk. */
+constexpr unsigned IMAGES_N = 20; /* Each has 100 bytes. Two remotes share them. */
+constexpr unsigned MARK = 1000;   /* The free space mark. */
+constexpr unsigned ENOUGH = 1500; /* The free space that the evictor aims at. */
+constexpr unsigned ROUND_MS = 60000;
+constexpr unsigned ROOM_MS = 2000; /* How often the disks and the size of the cache are checked. */
+constexpr unsigned HERE_MS = 4000; /* The pause after an eviction for a layer, */
+constexpr unsigned MEMBERS_MS = 15000; /* and after one for a full disk. */
 
 static struct remotes remotes;
 static struct digest images[IMAGES_N]; /* The least recently pulled one is the first. */

@@ -191,7 +191,7 @@ static void test_platforms__in_another_spelling(void **)
 
 /* --- times ------------------------------------------------------------------------------------ */
 
-#define HOUR_MS (3600ull * 1000)
+constexpr uint64_t HOUR_MS = 3600 * 1000;
 
 static void test_syncs__come_when_they_are_due(void **)
 {

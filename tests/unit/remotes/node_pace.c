@@ -3,9 +3,9 @@
 #include "node/content/pace.h"
 #include "tests/lib/test.h"
 
-#define KIB   UINT64_C(1024)
-#define MUCH  (UINT64_C(1) << 40)
-#define STEPS 6
+constexpr uint64_t KIB = 1024;
+constexpr uint64_t MUCH = UINT64_C(1) << 40;
+constexpr int STEPS = 6;
 
 /* One window at this rate. */
 static enum pace_verdict run(struct pace *pace, uint64_t *now_ms, uint64_t rate, uint64_t left,

@@ -7,7 +7,7 @@
 #include "store/catalog/placement.h"
 #include "tests/lib/remote_cluster.h"
 
-#define CLIENTS 12u /* On each node. */
+constexpr unsigned CLIENTS = 12; /* On each node. */
 
 struct client {
     uv_thread_t thread;

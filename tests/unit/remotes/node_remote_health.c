@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-#define NOW_MS UINT64_C(1800000000000) /* 2027-01-15T08:00:00Z */
+constexpr uint64_t NOW_MS = 1800000000000; /* 2027-01-15T08:00:00Z */
 
 /* The state of the remote "hub", as the API shows it, after this node knows a and hears b. */
 static json_t *merged(const char *a, const char *b)

@@ -12,7 +12,7 @@
 #define DIGEST "\"sha256:" HEX "\""
 #define AT_1   "\"1970-01-01T00:00:01Z\""
 #define AT_2   "\"1970-01-01T02:00:02.0000000+02:00\""
-#define ROUNDS 20000
+constexpr int ROUNDS = 20000;
 
 static const struct {
     const char *api, *item;
@@ -48,7 +48,7 @@ static const struct {
     {"Google", "{\"manifest\":{" DIGEST ":{\"tag\":[],\"timeUploadedMs\":\"1234\"}}}", "-@1234 "},
     {"Google", "{\"tags\":[\"a\"]}", "!"},
 };
-#define N_ITEMS (sizeof items / sizeof items[0])
+constexpr size_t N_ITEMS = sizeof items / sizeof items[0];
 
 static bool note(void *data, const struct digest *digest, const char *tag, uint64_t pushed_ms)
 {

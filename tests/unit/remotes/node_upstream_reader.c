@@ -7,7 +7,7 @@
 
 #include <signal.h>
 
-#define LARGE ((size_t)3 * 1024 * 1024) /* Several times what a blob holds in memory. */
+constexpr size_t LARGE = 3 * 1024 * 1024; /* Several times what a blob holds in memory. */
 
 static struct {
     uv_loop_t loop;

@@ -15,7 +15,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define ROUNDS 20000
+constexpr int ROUNDS = 20000;
 
 /* The same numbers in every run. */
 static uint32_t next_number(uint32_t *state)

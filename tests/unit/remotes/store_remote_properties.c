@@ -18,9 +18,9 @@
 #include "tests/lib/catalog_fuzz.h"
 #include "tests/lib/remote_fixture.h"
 
-#define STEPS 2000u
+constexpr unsigned STEPS = 2000;
 /* All contents are numbers with so many digits. */
-#define CONTENT_SIZE 2u
+constexpr unsigned CONTENT_SIZE = 2;
 
 static const char *const repositories[] = {"hub/a", "hub/b", "quay/a/b", "dev/a", "hub"};
 static const char *const remotes[] = {"hub", "quay"};

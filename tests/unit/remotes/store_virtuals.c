@@ -296,8 +296,8 @@ static void test_question__before_the_first_push(void **)
 
 /* --- properties ------------------------------------------------------------------------------- */
 
-#define STEPS 1500u
-#define NAMES 4u
+constexpr unsigned STEPS = 1500;
+constexpr unsigned NAMES = 4;
 
 static const char *const names[NAMES] = {"a", "library/a", "a/b", "c/d"};
 

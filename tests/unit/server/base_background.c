@@ -6,7 +6,7 @@
 
 #include <semaphore.h>
 
-#define MIB ((size_t)1024 * 1024)
+constexpr size_t MIB = 1024 * 1024;
 
 struct item {
     struct background_job job;

@@ -7,9 +7,9 @@
 #include <stdatomic.h>
 #include <time.h>
 
-#define CACHES 5
-#define NAMES  24
-#define STEPS  1500
+constexpr int CACHES = 5;
+constexpr int NAMES = 24;
+constexpr int STEPS = 1500;
 
 static _Atomic uint64_t now_ms;
 

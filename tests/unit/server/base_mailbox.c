@@ -3,8 +3,8 @@
 #include "base/mailbox.h"
 #include "tests/lib/test.h"
 
-#define THREADS 4u
-#define TASKS   20000u
+constexpr unsigned THREADS = 4;
+constexpr unsigned TASKS = 20000;
 
 struct numbered {
     struct task task; /* First. */

@@ -6,7 +6,7 @@
 #include "base/map.h"
 #include "tests/lib/test.h"
 
-#define ENTRIES 500u
+constexpr unsigned ENTRIES = 500;
 
 struct entry {
     struct map_link link;

@@ -3,7 +3,7 @@
 #include "base/resolver.h"
 #include "tests/lib/fake_resolver.h"
 
-#define WAIT_MS 60000 /* Only stops what hangs. */
+constexpr int WAIT_MS = 60000; /* Only stops what hangs. */
 
 static void expect(const char *address, const char *wanted)
 {

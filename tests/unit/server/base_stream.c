@@ -13,8 +13,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#define CLUSTER  "0123456789abcdef0123456789abcdef"
-#define GUARD_MS 300000 /* Only stops what hangs. */
+#define CLUSTER "0123456789abcdef0123456789abcdef"
+constexpr int GUARD_MS = 300000; /* Only stops what hangs. */
 
 enum event { EVENT_NONE, EVENT_READY, EVENT_RECEIVED, EVENT_ENDED, EVENT_DRAINED };
 

@@ -17,7 +17,7 @@
 #include <openssl/x509v3.h>
 
 #define CLUSTER "0123456789abcdef0123456789abcdef"
-#define YEAR_S  (366 * 86400u)
+constexpr unsigned YEAR_S = 366 * 86400;
 
 static uint64_t now_s(void)
 {

@@ -20,7 +20,7 @@
 
 #define CLUSTER "0123456789abcdef0123456789abcdef"
 #define URL     "https://ca.example/order"
-#define YEAR_MS (366ull * 24 * 3600 * 1000)
+constexpr uint64_t YEAR_MS = 366ull * 24 * 3600 * 1000;
 
 static struct buffer new_key(void)
 {

@@ -17,8 +17,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define TEXT_MAX 1024
-#define NONCE    "\r\nReplay-Nonce: "
+constexpr int TEXT_MAX = 1024;
+#define NONCE "\r\nReplay-Nonce: "
 
 struct fixture {
     uv_loop_t loop;

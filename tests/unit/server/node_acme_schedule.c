@@ -5,10 +5,10 @@
 #include "node/cluster/acme/schedule.h"
 #include "tests/lib/test.h"
 
-#define MINUTE_MS UINT64_C(60000)
-#define HOUR_MS   (60 * MINUTE_MS)
-#define DAY_MS    (24 * HOUR_MS)
-#define BEGINS_MS UINT64_C(1767225600000) /* 2026-01-01 */
+constexpr uint64_t MINUTE_MS = 60000;
+constexpr uint64_t HOUR_MS = 60 * MINUTE_MS;
+constexpr uint64_t DAY_MS = 24 * HOUR_MS;
+constexpr uint64_t BEGINS_MS = 1767225600000; /* 2026-01-01 */
 
 static const unsigned lifetimes[] = {1, 6, 45, 90};
 

@@ -1,7 +1,7 @@
 #include "node/serve/buffer_limits.h"
 #include "tests/lib/test.h"
 
-#define MIB ((size_t)1024 * 1024)
+constexpr size_t MIB = 1024 * 1024;
 
 static void test_buffer_limits__follow_the_memory_within_bounds(void **)
 {

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#define TEXT_MAX 4096
+constexpr int TEXT_MAX = 4096;
 
 static void expect(const char *before, const char *key, const char *value, const char *after)
 {

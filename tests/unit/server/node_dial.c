@@ -16,8 +16,8 @@
 #define DEAD   "127.0.0.2"
 #define LIVING "127.0.0.1"
 /* Without the rule, the first address gets half of CONNECT_MS, or 2.5 s in a request of a node. */
-#define CONNECT_MS 20000
-#define DELAY_MS   2000
+constexpr int CONNECT_MS = 20000;
+constexpr int DELAY_MS = 2000;
 
 static struct {
     int deaf, filler, living;

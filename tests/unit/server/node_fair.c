@@ -10,11 +10,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#define FILES   24u
-#define CLIENTS 4u
-#define MEMBER  CLIENTS /* Another node: what it copies has a rate of its own. */
-#define TURN    ((size_t)1024 * 1024)
-#define SHARED  ((size_t)128 * 1024) /* While others ask. */
+constexpr unsigned FILES = 24;
+constexpr unsigned CLIENTS = 4;
+constexpr unsigned MEMBER = CLIENTS; /* Another node: what it copies has a rate of its own. */
+constexpr size_t TURN = 1024 * 1024;
+constexpr size_t SHARED = 128 * 1024; /* While others ask. */
 
 static struct worker worker;
 static struct {

@@ -18,7 +18,7 @@
 #include <semaphore.h>
 #include <stdatomic.h>
 
-#define FILE_SIZE (3u * 1024 * 1024 + 17)
+constexpr unsigned FILE_SIZE = 3 * 1024 * 1024 + 17;
 
 static struct http_server server;
 /* Only one test sends cold_fd, so nothing of that file was sent before. */
@@ -37,8 +37,8 @@ static void file(struct exchange *exchange)
     exchange_send_file(exchange, dup(file_fd), 0, FILE_SIZE, NULL);
 }
 
-#define CHUNK     (256u * 1024)
-#define PART_SIZE (FILE_SIZE - 4001)
+constexpr unsigned CHUNK = 256 * 1024;
+constexpr unsigned PART_SIZE = FILE_SIZE - 4001;
 
 static atomic_uint check_releases;
 static atomic_ullong check_bad_at;        /* A byte in the chunk that is bad; UINT64_MAX. */

@@ -31,7 +31,7 @@ static void echo(struct exchange *exchange)
     exchange_read_body(exchange, 65536, echo_body);
 }
 
-#define LARGE (14u << 20)
+constexpr unsigned LARGE = 14 << 20;
 
 static void large(struct exchange *exchange)
 {

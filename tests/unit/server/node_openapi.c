@@ -19,7 +19,7 @@ static const struct {
     {HTTP_PATCH_, "patch"}, {HTTP_DELETE_, "delete"},
 };
 
-#define METHODS_N (sizeof methods / sizeof methods[0])
+constexpr size_t METHODS_N = sizeof methods / sizeof methods[0];
 
 /* The distribution API has a specification of its own. */
 static bool is_described(const char *pattern)

@@ -13,9 +13,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#define N_CAS   4u
-#define N_FILES 3u
-#define N_READS 12u
+constexpr unsigned N_CAS = 4;
+constexpr unsigned N_FILES = 3;
+constexpr unsigned N_READS = 12;
 
 static struct test_directory scratch;
 static uint64_t random_state;

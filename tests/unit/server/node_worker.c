@@ -26,7 +26,7 @@
 #include <unistd.h>
 
 /* Longer than a loop needs to notice that its client is gone, shorter than the drain may last. */
-#define HOLD_MS 300
+constexpr int HOLD_MS = 300;
 
 struct stopping {
     struct worker worker;

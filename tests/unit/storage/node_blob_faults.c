@@ -23,7 +23,7 @@
 #include "tests/lib/blob_client.h"
 #include "tests/lib/frozen_node.h"
 
-#define SMALL_PUSHES 8
+constexpr int SMALL_PUSHES = 8;
 
 /* --- nodes that are down ---------------------------------------------------------------------- */
 

@@ -13,7 +13,7 @@
 #include "tests/lib/content_fixture.h"
 
 #define CLUSTER "0123456789abcdef0123456789abcdef"
-#define SELF    3u
+constexpr unsigned SELF = 3;
 
 struct row {
     const char *name;

@@ -19,7 +19,7 @@
 #include <string.h>
 
 #define CONTENT BYTES_LITERAL("ten bytes.")
-#define OBJECT  10u
+constexpr unsigned OBJECT = 10;
 
 enum file { GOOD_FILE, NO_FILE, DAMAGED_FILE };
 
@@ -497,7 +497,7 @@ static void test_object__is_not_read_for_a_canceled_confirmation(void **)
 
 /* --- this node's file ------------------------------------------------------------------------- */
 
-#define LARGE (4 * CHUNK_SIZE + 1) /* More than one step of a check. */
+constexpr unsigned LARGE = 4 * CHUNK_SIZE + 1; /* More than one step of a check. */
 
 static bool is_check_wanted;
 static enum error check_result;
@@ -560,8 +560,8 @@ static void test_check__reads_all_of_a_file_or_only_its_end(void **)
 
 /* --- the removal of a member ------------------------------------------------------------------ */
 
-#define BLOBS         20u
-#define BLOBS_AT_ONCE 16u
+constexpr unsigned BLOBS = 20;
+constexpr unsigned BLOBS_AT_ONCE = 16;
 
 static struct removal {
     bool is_given_up;

@@ -17,8 +17,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define SMALL 100u
-#define WAIT  0 /* In place of a member: the answer is the milliseconds that pass. */
+constexpr unsigned SMALL = 100;
+constexpr int WAIT = 0; /* In place of a member: the answer is the milliseconds that pass. */
 
 enum source {
     UPLOAD,         /* A client's upload in a file. */
@@ -465,7 +465,7 @@ static void test_copies__are_many_by_number_or_by_size(void **)
 
 /* --- sending one copy ------------------------------------------------------------------------- */
 
-#define SEND_PIECE (256u * 1024)
+constexpr unsigned SEND_PIECE = 256 * 1024;
 
 static struct copy_send sending;
 

@@ -12,9 +12,9 @@
 
 #include <string.h>
 
-#define POLL_MS  1000u
-#define PAUSE_MS 250u /* The longest pause of a job after a proposal. */
-#define AT_ONCE  4u
+constexpr unsigned POLL_MS = 1000;
+constexpr unsigned PAUSE_MS = 250; /* The longest pause of a job after a proposal. */
+constexpr unsigned AT_ONCE = 4;
 
 static struct copy_trimmer *trimmer;
 static bool is_closed;

@@ -15,12 +15,12 @@
 #include "tests/lib/retention_fixture.h"
 #include "tests/lib/scripted_log.h"
 
-#define SECOND_MS ((uint64_t)1000)
-#define MINUTE_MS (60 * SECOND_MS)
-#define GRACE_MS  (10 * SECOND_MS)
-#define TICK_MS   500u /* The collector notices a request within this time. */
-#define BATCH     32u  /* The most that one proposal of either job deletes. */
-#define API       "dev/shop/api"
+constexpr uint64_t SECOND_MS = 1000;
+constexpr uint64_t MINUTE_MS = 60 * SECOND_MS;
+constexpr uint64_t GRACE_MS = 10 * SECOND_MS;
+constexpr unsigned TICK_MS = 500; /* The collector notices a request within this time. */
+constexpr unsigned BATCH = 32;    /* The most that one proposal of either job deletes. */
+#define API "dev/shop/api"
 
 static struct catalog_fixture *const fixture = &scripted.fixture;
 static struct collector *collector;

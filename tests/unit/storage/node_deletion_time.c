@@ -3,9 +3,9 @@
 #include "node/core/deletion_time.h"
 #include "tests/lib/test.h"
 
-#define HOUR_MS (3600ull * 1000)
-#define YEAR_MS (365ull * 24 * HOUR_MS)
-#define BEGIN   1700000000000ull
+constexpr uint64_t HOUR_MS = 3600 * 1000;
+constexpr uint64_t YEAR_MS = 365ull * 24 * HOUR_MS;
+constexpr uint64_t BEGIN = 1700000000000;
 
 /* Look each minute, from one time of the steady clock to another. */
 static void look(struct deletion_time *time, uint64_t from_ms, uint64_t to_ms, uint64_t ahead_ms)

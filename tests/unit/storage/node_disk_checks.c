@@ -14,11 +14,11 @@
 #include "tests/lib/scripted_log.h"
 #include "tests/lib/site_fixture.h"
 
-#define SECOND_MS ((uint64_t)1000)
-#define MINUTE_MS (60 * SECOND_MS)
-#define HOUR_MS   (60 * MINUTE_MS)
-#define KIB       ((size_t)1024)
-#define MIB       (1024 * KIB)
+constexpr uint64_t SECOND_MS = 1000;
+constexpr uint64_t MINUTE_MS = 60 * SECOND_MS;
+constexpr uint64_t HOUR_MS = 60 * MINUTE_MS;
+constexpr size_t KIB = 1024;
+constexpr size_t MIB = 1024 * KIB;
 
 static struct file_watch *watch;
 static struct scrub *scrub;

@@ -5,7 +5,7 @@
 #include "node/registry/expiry.h"
 #include "tests/lib/test.h"
 
-#define DAY_MS (24ull * 3600 * 1000)
+constexpr uint64_t DAY_MS = 24 * 3600 * 1000;
 
 static void test_expiry__reads_what_builds_write(void **)
 {

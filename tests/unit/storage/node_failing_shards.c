@@ -5,7 +5,7 @@
 #include "store/blobs/place.h"
 #include "tests/lib/test.h"
 
-#define N_BLOBS 100u
+constexpr unsigned N_BLOBS = 100;
 
 /* All blobs but the last are in one directory. */
 struct world {

@@ -18,7 +18,7 @@
 #include <string.h>
 #include <sys/syscall.h>
 
-#define POLL_MS  UINT64_C(500)
+constexpr uint64_t POLL_MS = 500;
 #define PROOF_ID "01J00000000000000000000001"
 
 enum file { GOOD, MISSING, DAMAGED, TRUNCATED, UNLISTED, FILE_KINDS };

@@ -32,10 +32,10 @@
 #include <sys/syscall.h>
 #include <time.h>
 
-#define SELF        1u
-#define OTHER       2u
-#define INTERVAL_MS 100u
-#define DAY_S       (24 * 3600)
+constexpr unsigned SELF = 1;
+constexpr unsigned OTHER = 2;
+constexpr unsigned INTERVAL_MS = 100;
+constexpr int DAY_S = 24 * 3600;
 
 static struct catalog_fixture fixture;
 

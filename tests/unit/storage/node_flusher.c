@@ -13,7 +13,7 @@
 #include <errno.h>
 #include <string.h>
 
-#define TICK_MS 100u
+constexpr unsigned TICK_MS = 100;
 
 /* --- the files of small content --------------------------------------------------------------- */
 

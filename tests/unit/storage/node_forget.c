@@ -8,8 +8,8 @@
 
 #include <string.h>
 
-#define TICK_MS     1000u
-#define WAITING_MAX 1000u
+constexpr unsigned TICK_MS = 1000;
+constexpr unsigned WAITING_MAX = 1000;
 
 static int setup(void **)
 {

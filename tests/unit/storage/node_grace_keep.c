@@ -11,8 +11,8 @@
 #include "tests/lib/retention_fixture.h"
 #include "tests/lib/site_fixture.h"
 
-#define GRACE_MS ((uint64_t)GRACE_DEFAULT_MS)
-#define IMAGE    "image"
+constexpr uint64_t GRACE_MS = (uint64_t)GRACE_DEFAULT_MS;
+#define IMAGE "image"
 
 static struct catalog_fixture fixture;
 static struct log_time log_time;

@@ -12,7 +12,7 @@
 #include <jansson.h>
 #include <stdio.h>
 
-#define NOW_MS ((uint64_t)1 << 42) /* Long after all pushes. */
+constexpr uint64_t NOW_MS = (uint64_t)1 << 42; /* Long after all pushes. */
 
 static const struct draft_case {
     const char *name, *repositories, *tags;
@@ -25,7 +25,7 @@ static const struct draft_case {
     {"all", "**", "*", 1, 22},      /* Stored rules are more specific. */
     {"nowhere", "x/**", "*", 1, 8}, /* Only the stored rules remove tags. */
 };
-#define CASES_N (sizeof cases / sizeof cases[0])
+constexpr size_t CASES_N = sizeof cases / sizeof cases[0];
 
 static void fill(struct catalog_fixture *fixture)
 {

@@ -19,9 +19,9 @@
 
 #include <string.h>
 
-#define ENTRIES_MAX 512u
-#define GOOD_COPY   204u
-#define BAD_COPY    500u
+constexpr unsigned ENTRIES_MAX = 512;
+constexpr unsigned GOOD_COPY = 204;
+constexpr unsigned BAD_COPY = 500;
 
 static struct catalog_fixture *const fixture = &scripted.fixture;
 

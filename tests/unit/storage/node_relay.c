@@ -13,8 +13,8 @@
 
 #include <string.h>
 
-#define PIECES_WHEN_FULL (RELAY_FULL / PIECE_SIZE)
-#define REPLACED_FROM    ((size_t)16 * 1024 * 1024)
+constexpr unsigned PIECES_WHEN_FULL = RELAY_FULL / PIECE_SIZE;
+constexpr size_t REPLACED_FROM = 16 * 1024 * 1024;
 
 static struct session *session;
 static struct relay *relay;

@@ -15,13 +15,13 @@
 #include <string.h>
 #include <sys/statvfs.h>
 
-#define TICK_MS     UINT64_C(250)
-#define WALK_MS     UINT64_C(1000)
-#define RETRY_MS    UINT64_C(5000)
-#define QUEUE_MAX   256u
-#define FETCHES_MAX 16u
-#define SIZE        SCRIPTED_NUMBERED_SIZE
-#define MEBIBYTE    (UINT64_C(1024) * 1024)
+constexpr uint64_t TICK_MS = 250;
+constexpr uint64_t WALK_MS = 1000;
+constexpr uint64_t RETRY_MS = 5000;
+constexpr unsigned QUEUE_MAX = 256;
+constexpr unsigned FETCHES_MAX = 16;
+constexpr unsigned SIZE = SCRIPTED_NUMBERED_SIZE;
+constexpr uint64_t MEBIBYTE = 1024 * 1024;
 
 static struct repair *repair;
 static unsigned own_slot; /* Its order is "123". */
@@ -591,7 +591,7 @@ static void test_status__shows_a_write_failure_until_the_copy_is_not_due(void **
 
 /* --- disk space ------------------------------------------------------------------------------- */
 
-#define FREE_MIN 1000u
+constexpr unsigned FREE_MIN = 1000;
 
 static void test_space__a_fetch_leaves_the_mark_free_beside_the_running_ones(void **)
 {

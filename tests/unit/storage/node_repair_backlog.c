@@ -9,8 +9,8 @@
 
 #include <string.h>
 
-#define STUCK_MS  120000u
-#define COUNT_MAX 1000u
+constexpr unsigned STUCK_MS = 120000;
+constexpr unsigned COUNT_MAX = 1000;
 
 static struct repair_backlog backlog;
 static struct repair_status status;

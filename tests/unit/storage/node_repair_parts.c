@@ -5,7 +5,7 @@
 #include "store/blobs/upload.h"
 #include "tests/lib/test.h"
 
-#define OFFERED (3 * REPAIR_PARTS_MAX)
+constexpr int OFFERED = 3 * REPAIR_PARTS_MAX;
 
 static const uint8_t zeros[OFFERED];
 

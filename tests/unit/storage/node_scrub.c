@@ -8,7 +8,7 @@
 #include "store/catalog/repositories/blob_commands.h"
 #include "tests/lib/blob_client.h"
 
-#define SCRUBBED 2 /* The node that scrubs. */
+constexpr int SCRUBBED = 2; /* The node that scrubs. */
 
 /* A scrub is opened and closed on the loop of its worker. */
 struct scrubber {

@@ -7,7 +7,7 @@
 #include "tests/lib/scripted_log.h"
 #include "tests/lib/site_fixture.h"
 
-#define UNSAVED_MAX (UINT64_C(64) * 1024 * 1024)
+constexpr uint64_t UNSAVED_MAX = 64 * 1024 * 1024;
 
 static const struct small_case {
     const char *name, *members;

@@ -13,10 +13,10 @@
 #include "tests/lib/remote_fixture.h"
 #include "tests/lib/retention_fixture.h"
 
-#define LIMIT_MS (2 * DAY_MS)
-#define YEAR_MS  (365 * DAY_MS)
-#define TAG      "1.0"
-#define HUB      "hub/library/web"
+constexpr uint64_t LIMIT_MS = 2 * DAY_MS;
+constexpr uint64_t YEAR_MS = 365 * DAY_MS;
+#define TAG "1.0"
+#define HUB "hub/library/web"
 #define PIPELINE                                                                                   \
     "{\"stages\":[{\"name\":\"dev\",\"repos\":\"dev/shop/*\",\"write\":\"open\"},"                 \
     "{\"name\":\"prod\",\"repos\":\"prod/shop/"                                                    \

@@ -17,7 +17,7 @@
 #include "tests/lib/set_fixture.h"
 #include "tests/lib/site_fixture.h"
 
-#define LARGE (OBJECT_SMALL_MAX + 1)
+constexpr unsigned LARGE = OBJECT_SMALL_MAX + 1;
 #define ADMIN text_of("admin")
 #define WEB   "dev/shop/web"
 

@@ -21,8 +21,8 @@
 #include <dlfcn.h>
 #include <lmdb.h>
 
-#define KEPT_MS (2u * GRACE_DEFAULT_MS)
-#define REPO    "dev/a"
+constexpr unsigned KEPT_MS = 2u * GRACE_DEFAULT_MS;
+#define REPO "dev/a"
 
 static void keep_untagged(struct catalog_fixture *fixture, const char *glob, uint64_t kept_ms)
 {

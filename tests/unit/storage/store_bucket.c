@@ -14,8 +14,8 @@
 #include "store/catalog/keys.h"
 #include "tests/lib/content_fixture.h"
 
-#define LARGE  (OBJECT_SMALL_MAX + 1)
-#define DAY_MS (UINT64_C(24) * 3600 * 1000)
+constexpr unsigned LARGE = OBJECT_SMALL_MAX + 1;
+constexpr uint64_t DAY_MS = 24 * 3600 * 1000;
 
 static struct catalog_fixture fixture;
 static struct bucket_record bucket;

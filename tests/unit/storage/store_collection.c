@@ -17,9 +17,9 @@
 #include "store/catalog/table.h"
 #include "tests/lib/content_fixture.h"
 
-#define GRACE_MS 10000u
+constexpr unsigned GRACE_MS = 10000;
 /* What a grant lasts: half as long again. */
-#define GRANT_MS (GRACE_MS + GRACE_MS / 2)
+constexpr unsigned GRANT_MS = GRACE_MS + GRACE_MS / 2;
 
 static void begin(struct catalog_fixture *fixture)
 {
@@ -301,9 +301,9 @@ static void test_unknown(void **)
     fixture_release(&fixture);
 }
 
-#define LOG_MS  1795392000000u /* The log's time when the steady clock began. */
-#define JUMP_MS (24u * 3600 * 1000)
-#define LOOK_MS 500u
+constexpr uint64_t LOG_MS = 1795392000000; /* The log's time when the steady clock began. */
+constexpr unsigned JUMP_MS = 24 * 3600 * 1000;
+constexpr unsigned LOOK_MS = 500;
 
 /* Looks until then, with an entry before each, at a log that is ahead by jump_ms. */
 static uint64_t watch_until(struct grace_watch *watch, uint64_t from_ms, uint64_t end_ms,

@@ -17,7 +17,7 @@
 #include <fcntl.h>
 #include <sys/wait.h>
 
-#define LARGE (OBJECT_SMALL_MAX + 1)
+constexpr unsigned LARGE = OBJECT_SMALL_MAX + 1;
 
 static struct catalog_fixture fixture;
 static struct catalog_txn txn;

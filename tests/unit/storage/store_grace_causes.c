@@ -12,10 +12,10 @@
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fixture.h"
 
-#define MINUTE_MS 60000ull
-#define NEVER     1000u
-#define APP       "dev/app"
-#define LAYER     "layer of image"
+constexpr uint64_t MINUTE_MS = 60000;
+constexpr unsigned NEVER = 1000;
+#define APP   "dev/app"
+#define LAYER "layer of image"
 
 static enum error release_as_of(struct catalog_fixture *fixture, uint64_t as_of_ms)
 {

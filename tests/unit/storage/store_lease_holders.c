@@ -5,10 +5,10 @@
 #include "store/catalog/content/renames.h"
 #include "tests/lib/content_fixture.h"
 
-#define HOUR_MS (3600ull * 1000)
-#define DAY_MS  (24 * HOUR_MS)
-#define FOR_MS  (3 * DAY_MS)
-#define HOLDER  "cluster/eu"
+constexpr uint64_t HOUR_MS = 3600 * 1000;
+constexpr uint64_t DAY_MS = 24 * HOUR_MS;
+constexpr uint64_t FOR_MS = 3 * DAY_MS;
+#define HOLDER "cluster/eu"
 
 enum { A = 1, B = 2, C = 4 }; /* Images, as bits of a set. */
 

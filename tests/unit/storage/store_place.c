@@ -39,7 +39,7 @@ static int fixture_teardown(void **state)
     return 0;
 }
 
-#define MANY ((size_t)BLOBS_SYNCED_AT_ONCE)
+constexpr size_t MANY = (size_t)BLOBS_SYNCED_AT_ONCE;
 
 struct many {
     char texts[MANY][32];

@@ -300,7 +300,7 @@ static void test_quota__unnamed_bytes_are_counted_with_the_leases(void **)
     fixture_end(&fixture);
 }
 
-#define MANY 1000u
+constexpr unsigned MANY = 1000;
 
 static void expect_sums(struct catalog_fixture *fixture, uint64_t bytes, uint64_t unnamed)
 {

@@ -17,10 +17,10 @@
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fixture.h"
 
-#define BLOBS     2000u
-#define BLOB_SIZE (30u * 1000 * 1000)
-#define COPIES    3u
-#define BATCH     200u
+constexpr unsigned BLOBS = 2000;
+constexpr unsigned BLOB_SIZE = 30 * 1000 * 1000;
+constexpr unsigned COPIES = 3;
+constexpr unsigned BATCH = 200;
 
 struct world {
     struct catalog_fixture fixture;

@@ -15,8 +15,8 @@
 #include "store/catalog/keys.h"
 #include "tests/lib/content_fixture.h"
 
-#define DAY_MS     (UINT64_C(24) * 3600 * 1000)
-#define CACHE_SIZE 1000000u
+constexpr uint64_t DAY_MS = 24 * 3600 * 1000;
+constexpr unsigned CACHE_SIZE = 1000000;
 #define RULES(...) ((const struct content_rule[]){__VA_ARGS__, {NULL}})
 #define NO_RULES   ((const struct content_rule[]){{NULL}})
 

@@ -7,7 +7,7 @@
 #include <sys/statvfs.h>
 #include <time.h>
 
-#define MARK 4000u
+constexpr unsigned MARK = 4000;
 
 static struct test_directory directory;
 static struct blob_store *store;

@@ -12,9 +12,9 @@
 #include "store/catalog/placement.h"
 #include "tests/lib/catalog_fixture.h"
 
-#define TEXT   "small content"
-#define SLOT   7u
-#define DAY_MS ((uint64_t)24 * 3600 * 1000)
+#define TEXT "small content"
+constexpr unsigned SLOT = 7;
+constexpr uint64_t DAY_MS = 24 * 3600 * 1000;
 
 /* Members 1 to n; the last n_witnesses of them are witnesses. */
 static void form_with(struct catalog_fixture *fixture, unsigned level, unsigned n,

@@ -14,8 +14,8 @@
 #include "tests/lib/keep_fixture.h"
 #include "tests/lib/remote_fixture.h"
 
-#define APP         "dev/app"
-#define DAY_MS      (UINT64_C(24) * 3600 * 1000)
+#define APP "dev/app"
+constexpr uint64_t DAY_MS = 24 * 3600 * 1000;
 #define ENTRY(name) {REFERENCE_MANIFEST, name}
 
 static struct catalog_fixture fixture;

@@ -12,7 +12,7 @@
 #include "tests/lib/remote_fixture.h"
 
 /* More users than apply checks for one blob. */
-#define MANY_USERS 1001u
+constexpr unsigned MANY_USERS = 1001;
 
 static struct catalog_fixture fixture;
 static struct catalog_txn txn;

@@ -18,7 +18,7 @@
  * audit trail is made from these records, so that no command can forget it. Its records are
  * replicated state: changing their texts needs a new feature level. */
 
-#define OBJECT_MAX 1024u
+constexpr unsigned OBJECT_MAX = 1024;
 
 static bool changes_settings(enum command_kind kind)
 {

@@ -46,8 +46,8 @@
  * changing their texts needs a new feature level. */
 
 /* Longer lists show only the entries that the other version lacks, at most this many. */
-#define LISTED_MAX 100u
-#define GRANT_SIZE 1024u
+constexpr unsigned LISTED_MAX = 100;
+constexpr unsigned GRANT_SIZE = 1024;
 
 /* --- lists ------------------------------------------------------------------------------------ */
 
