@@ -25,7 +25,7 @@ LAYER = 200_000
 MANY = 10_000
 LARGE = 20_000_000_000
 COPIES = 5  # At the source and on three nodes, with room to spare.
-REGSYNC = ("github.com/regclient/regclient", "v0.12.0", "cmd/regsync")
+REGSYNC = ("github.com/regclient/regclient", "v0.12.1", "cmd/regsync")
 TURNS = types.SimpleNamespace(turns=25)  # Many short ones: the difference is smaller than that between two runs.
 
 

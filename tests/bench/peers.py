@@ -22,7 +22,6 @@ import rivals
 import zot
 
 ZOT = ("zotregistry.dev/zot/v2", "v2.1.23")
-ZOT_GO = {"GOTOOLCHAIN": "go1.27.3", "GOEXPERIMENT": "jsonv2", "GOFLAGS": "-mod=mod"}
 FILING_SECONDS = 0.65  # Nodes write the files of small content later, with shorter pauses than this.
 TRUST_SECONDS = 1.1  # A node trusts its check of a chunk for less time than this (OPEN_BLOB_TRUST_MS).
 USUAL_LOG = "log_segment_size: 64MiB"  # The default, which tests lower.
@@ -43,11 +42,11 @@ def get_zot():
     go_tool.TOOLS.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(prefix="caisson-zot.") as at:
         # `go install` refuses it, as it does modules that replace others.
-        (pathlib.Path(at) / "go.mod").write_text("module peers\n\ngo 1.25\n")
+        (pathlib.Path(at) / "go.mod").write_text("module peers\n\ngo 1.27\n")
         for words in (["get", "@".join(ZOT)],
                       ["build", "-trimpath", "-ldflags", "-s -w", "-o", f"{go_tool.TOOLS}/",
                        *(f"{ZOT[0]}/cmd/{path.name}" for path in paths)]):
-            done = subprocess.run([go, *words], cwd=at, env={**os.environ, **ZOT_GO}, capture_output=True,
+            done = subprocess.run([go, *words], cwd=at, env=os.environ | {"GOFLAGS": "-mod=mod"}, capture_output=True,
                                   text=True, timeout=go_tool.TIMEOUT, check=False)
             if done.returncode != 0:
                 raise rivals.Missing(f"go {' '.join(words)} failed: {done.stderr.strip()[-500:]}")

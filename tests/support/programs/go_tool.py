@@ -13,11 +13,11 @@ import tempfile
 
 TOOLS = pathlib.Path(__file__).resolve().parents[3] / "build" / "tools"
 CONFORMANCE = ("github.com/opencontainers/distribution-spec/conformance", "v0.0.0-20260831232431-97274622c111")
-ORAS = ("oras.land/oras", "v1.3.2", "cmd/oras")
+ORAS = ("oras.land/oras", "v1.3.6", "cmd/oras")
 CRANE = ("github.com/google/go-containerregistry", "v0.22.1", "cmd/crane")
 PEBBLE = ("github.com/letsencrypt/pebble/v2", "v2.10.3", "cmd/pebble")
 FLUX = ("github.com/fluxcd/image-reflector-controller", "v1.1.1")
-FLUX_SOURCE = ("github.com/fluxcd/source-controller", "v1.9.0")
+FLUX_SOURCE = ("github.com/fluxcd/source-controller", "v1.10.3")
 TIMEOUT = 1800  # Building takes minutes on a busy machine.
 
 
@@ -43,7 +43,7 @@ def install(module, version, package=""):
     """Returns the path of the program that module/package builds."""
     go = shutil.which("go")
     if go is None:
-        raise CannotRun("Go is not installed (1.24 or newer)")
+        raise CannotRun("Go is not installed (1.27 or newer)")
     source = f"{module}/{package}".rstrip("/")
     path = TOOLS / source.rsplit("/", 1)[-1]
     TOOLS.mkdir(parents=True, exist_ok=True)
