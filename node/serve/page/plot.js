@@ -16,7 +16,7 @@ import {svg} from './icons.js';
  * @property {string} title
  * @property {any} figure what it all comes to
  * @property {string[][]} series the name and the label of each; they are stacked
- * @property {keyof PLOT_UNITS} [unit]
+ * @property {keyof typeof PLOT_UNITS} [unit]
  * @property {boolean} [isLevel] an area instead of columns
  */
 
@@ -94,7 +94,7 @@ export function drawPlots(name, statistics, plots, ...others) {
  * @param {string} title
  * @param {any} figure
  * @param {[any, number][]} rows the name and the value of each, the largest first
- * @param {keyof PLOT_UNITS} unit
+ * @param {keyof typeof PLOT_UNITS} unit
  */
 export function rankingCard(title, figure, rows, unit) {
     const shown = rows.filter(([, value]) => value > 0);

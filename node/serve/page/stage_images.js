@@ -15,6 +15,7 @@ const UNKNOWN_BECAUSE = {not_scanned: 'not scanned', incomplete: 'incomplete sca
 /* Each page of the API counts only its own images. */
 async function stageTotals(pipeline, stage) {
     const totals = {};
+    /** @type {any} */
     let page = null;
 
     do {

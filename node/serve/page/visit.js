@@ -19,6 +19,7 @@ export let me = null;                     /* GET /session, or VISITOR; null: not
 /** @type {any} */
 export let visit = {stop() {}};           /* Of the address in the browser's bar; see openView(). */
 let drawn = '';                    /* The view that main shows, or showed before the login. */
+/** @type {(() => void)|null} */
 let putBackAfterLogin = null;      /* See keep(). */
 let pressedUntil = 0;              /* performance.now(); a button of the mouse may be down. */
 

@@ -29,8 +29,7 @@ def test_the_github_recipe_runs_in_act(run_page, monkeypatch):
 
 
 def test_the_gitlab_recipe_runs_in_gitlab_ci_local(run_page, monkeypatch):
-    for package in conda_tool.RSYNC, conda_tool.NODE:
-        monkeypatch.setenv("PATH", str(tool(conda_tool.install, package).parent), prepend=os.pathsep)
+    monkeypatch.setenv("PATH", str(tool(conda_tool.install, conda_tool.RSYNC).parent), prepend=os.pathsep)
     folder = tool(npm_tool.install, npm_tool.GITLAB_CI_LOCAL)
     monkeypatch.setenv("GITLAB_CI_LOCAL", str(folder / "node_modules" / ".bin" / "gitlab-ci-local"))
     run_page("docs/ci/gitlab-ci.md", "gitlab-ci-local.steps")

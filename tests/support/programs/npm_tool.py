@@ -10,10 +10,11 @@ import subprocess
 import sys
 
 TOOLS = pathlib.Path(__file__).resolve().parents[3] / "build" / "tools"
-OIDC_PROVIDER = ("oidc-provider", "9.16.1")
-AXE_CORE = ("axe-core", "4.14.1")
-ESLINT = ("eslint", "9.39.1")
-TYPESCRIPT = ("typescript", "5.9.3")
+OIDC_PROVIDER = ("oidc-provider", "9.17.0")
+AXE_CORE = ("axe-core", "4.14.2")
+ESLINT = ("eslint", "10.17.0")
+ESLINT_RULES = ("@eslint/js", "10.0.1")
+TYPESCRIPT = ("typescript", "7.1.2")
 GITLAB_CI_LOCAL = ("gitlab-ci-local", "4.75.1")  # Installed only when a test of scripts/test --interop needs it.
 
 
@@ -23,16 +24,17 @@ class CannotRun(Exception):
 
 def install(name, version):
     """Returns the directory with the package in its node_modules."""
-    place = TOOLS / f"{name}-{version}"
-    new = TOOLS / f"{name}-{version}.new"
+    label = name.removeprefix("@").replace("/", "-")
+    place = TOOLS / f"{label}-{version}"
+    new = TOOLS / f"{label}-{version}.new"
     TOOLS.mkdir(parents=True, exist_ok=True)
-    with open(TOOLS / f".{name}.lock", "w", encoding="utf-8") as lock:
+    with open(TOOLS / f".{label}.lock", "w", encoding="utf-8") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)  # A second caller waits for the first.
         if place.exists():
             return place
         npm = shutil.which("npm")
         if npm is None:
-            raise CannotRun(f"npm, which installs {name}, is not installed")
+            raise CannotRun(f"npm, which installs {name}, is not installed; it comes with Node.js 26")
         shutil.rmtree(new, ignore_errors=True)  # Of an interrupted installation.
         try:
             done = subprocess.run(
@@ -47,7 +49,7 @@ def install(name, version):
 
 
 if __name__ == "__main__":
-    versions = dict((OIDC_PROVIDER, AXE_CORE, ESLINT, TYPESCRIPT))
+    versions = dict((OIDC_PROVIDER, AXE_CORE, ESLINT, ESLINT_RULES, TYPESCRIPT))
     for tool in sys.argv[1:] or versions:
         try:
             print(install(tool, versions[tool]))
