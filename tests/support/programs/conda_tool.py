@@ -11,6 +11,7 @@ import sys
 
 TOOLS = pathlib.Path(__file__).resolve().parents[3] / "build" / "tools"
 ACTIONLINT = ("actionlint", "1.7.12", "actionlint")
+CPPCHECK = ("cppcheck", "2.20.1", "cppcheck")  # Debian's cannot read C23.
 HELM = ("kubernetes-helm", "4.2.0", "helm")
 COSIGN = ("cosign", "3.0.4", "cosign")
 COSIGN_2 = ("cosign", "2.6.0", "cosign")
@@ -29,7 +30,6 @@ HELM_3 = ("kubernetes-helm", "3.19.0", "helm")
 PODMAN_5 = ("podman", "5.8.2", "podman")
 OPENTOFU = ("opentofu", "1.11.5", "tofu")
 ACT = ("act", "0.2.87", "act")
-NODE = ("nodejs", "24.16.0", "node")
 RSYNC = ("rsync", "3.4.1", "rsync")
 
 
