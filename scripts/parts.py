@@ -6,7 +6,7 @@ import pathlib
 from collections.abc import Iterable, Sequence
 
 CORES = int(os.environ.get("CAISSON_JOBS") or len(os.sched_getaffinity(0)))
-PYTHON = "/usr/bin/python3"  # The one that has Debian's modules.
+PYTHON = "python3"  # scripts/test puts build/python/bin first in PATH.
 MINUTES_MOST = 30  # For one part, on two slow cores, after the parts `programs` and `tools`.
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 

@@ -160,6 +160,8 @@ def pytest_configure(config):
     # pytest only warns about an exception in a thread, such as a failed assertion in a client.
     config.addinivalue_line("filterwarnings", "error::pytest.PytestUnhandledThreadExceptionWarning")
     sys.addaudithook(refuse_programs_of_long_run)
+    # The scripts and steps that tests start then find this environment as python3.
+    os.environ["PATH"] = f"{os.path.dirname(sys.executable)}:{os.environ['PATH']}"
     os.environ.pop("XDG_RUNTIME_DIR", None)
     keep_logins_apart()
     config.add_cleanup(lambda: shutil.rmtree(STATES, ignore_errors=True))

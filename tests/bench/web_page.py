@@ -1,7 +1,6 @@
 """The section `page` of scripts/bench: every view of the web page in a large registry, in a real browser."""
 import contextlib
 import gzip
-import importlib.util
 
 import caisson
 import large_page as large
@@ -13,8 +12,6 @@ REPOSITORIES, TAGS = 10_000, 50_000
 
 
 def bench_page(options, say):
-    if importlib.util.find_spec("selenium") is None:
-        raise rivals.Missing("this Python has no selenium; Debian's has: /usr/bin/python3 scripts/bench page")
     rivals.need("chromedriver", "chromium-driver")
     import browser  # It needs what few machines have.
     with contextlib.closing(caisson.Cluster()) as cluster:

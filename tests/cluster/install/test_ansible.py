@@ -13,7 +13,7 @@ pytestmark = [pytest.mark.long, rights.needs_namespaces]
 
 @pytest.fixture(scope="module", name="shell")
 def _shell(tmp_path_factory):
-    with open_workstation(tmp_path_factory.mktemp("ansible"), "ansible-playbook") as opened:
+    with open_workstation(tmp_path_factory.mktemp("ansible"), "/usr/bin/ansible-playbook") as opened:
         opened.follow("docs/install/ansible.md")
         yield lambda commands: opened.run(
             [manual.Block(0, "hidden", "", f". tests/manual/machines/ansible.sh\n{commands}")])
@@ -23,6 +23,13 @@ def test_a_second_run_changes_nothing(shell):
     shell("""
         start_clients
         changes_nothing""")
+
+
+def test_the_newest_ansible_changes_nothing_either(shell):
+    shell("""
+        playbook_program=$checkout/build/python/bin/ansible-playbook
+        changes_nothing
+        grep -F "executable location = $playbook_program" /tmp/playbook""")
 
 
 def test_a_new_certificate_settings_and_prometheus(shell):

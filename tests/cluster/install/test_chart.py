@@ -1,6 +1,5 @@
 """The Helm chart, as far as it can be checked without a Kubernetes. tests/nemesis/kubernetes_install.py installs it."""
 import json
-import os
 import re
 import shutil
 import sys
@@ -9,7 +8,7 @@ import pytest
 
 import caisson
 import restarts
-from helm_chart import CHART, EVERYTHING, ID, TEXT, call, config_of, must, parse, pod_of, render, template, tools
+from helm_chart import CHART, EVERYTHING, ID, TEXT, call, config_of, must, parse, pod_of, render, template
 from helm_chart import _tools  # noqa: F401 (a fixture)
 
 pytestmark = pytest.mark.long
@@ -40,8 +39,7 @@ def test_chart__fits_the_schemas_of_kubernetes(tmp_path):
                for (kind, _), one in render(values).items()
                if kind != "ServiceMonitor" and not re.fullmatch(r"caisson-[1-4]-node", one["metadata"]["name"])}
     (tmp_path / "all.yaml").write_text("\n---\n".join(objects))
-    said = must(sys.executable, "-m", "kubernetes_validate", "--strict", tmp_path / "all.yaml",
-                env={**os.environ, "PYTHONPATH": str(tools()[1])})
+    said = must(sys.executable, "-m", "kubernetes_validate", "--strict", tmp_path / "all.yaml")
     assert said.count(" passed for resource ") == len(objects), said  # A kind without a schema is only a warning.
 
 

@@ -7,7 +7,7 @@ import sys
 import pytest
 
 import caisson
-from helm_chart import CHART, EVERYTHING, ID, TEXT, call, config_of, must, parse, pod_of, render, tools
+from helm_chart import CHART, EVERYTHING, ID, TEXT, call, config_of, must, parse, pod_of, render
 from helm_chart import _tools  # noqa: F401 (a fixture)
 
 pytestmark = pytest.mark.long
@@ -36,8 +36,7 @@ def test_chart_jobs__fit_the_schemas_and_are_no_nodes(tmp_path):
     values = {**EVERYTHING, **JOBS, "recovery": {}}
     added = [one for key, one in render(values).items() if key not in render(EVERYTHING)]
     (tmp_path / "all.yaml").write_text("\n---\n".join(map(json.dumps, added)))
-    said = must(sys.executable, "-m", "kubernetes_validate", "--strict", tmp_path / "all.yaml",
-                env={**os.environ, "PYTHONPATH": str(tools()[1])})
+    said = must(sys.executable, "-m", "kubernetes_validate", "--strict", tmp_path / "all.yaml")
     assert said.count(" passed for resource ") == len(added) == 11, said
     assert set(re.findall(r'component": "(.*?)"', json.dumps(added))) == {
         "member-check", "settings", "backup", "lease-sync", "scan-worker"}

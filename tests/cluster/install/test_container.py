@@ -15,7 +15,6 @@ import pytest
 
 import caisson
 import manual
-import pip_tool
 import rights
 from clients import Client, need
 
@@ -175,14 +174,10 @@ def test_a_container_stores_its_own_image_and_survives_a_kill(engine, layout):
 
 
 def test_three_containers_are_one_cluster(engine, place, layout):
-    try:
-        tool = pip_tool.install(*pip_tool.PODMAN_COMPOSE)
-    except pip_tool.CannotRun as why:
-        pytest.skip(str(why))
     folder = pathlib.Path("scripts", "packaging", "compose")
     shutil.copytree(caisson.ROOT / folder, place / folder)
-    docker = f'docker() {{ shift; {sys.executable} {tool}/podman_compose.py "$@"; }}\n'
-    login = made_login(engine.shell(docker + printed("docker compose up"), PYTHONPATH=str(tool)))
+    docker = f'docker() {{ shift; {sys.executable} -m podman_compose "$@"; }}\n'
+    login = made_login(engine.shell(docker + printed("docker compose up")))
     hosts = ["127.0.0.1:5001", "10.89.50.12:5000", "10.89.50.13:5000"]
     engine.wait_ready(*hosts)
     engine.copy("--all", "--dest-tls-verify=false", "--dest-creds", login, f"oci:{layout}:caisson",

@@ -224,7 +224,7 @@ def test_a_page_runs_the_program_under_test_and_keeps_the_logs(tmp_path, monkeyp
     program, place, kept = tmp_path / "program", tmp_path / "place", tmp_path / "kept"
     # For `serve`, the sandbox only needs something that answers /readyz.
     program.write_text('#!/bin/sh\n[ "$1" = serve ] || kill -SEGV $$\ntouch readyz\n'
-                       'exec /usr/bin/python3 -m http.server --bind "${3%:*}" "${3#*:}"\n')
+                       'exec python3 -m http.server --bind "${3%:*}" "${3#*:}"\n')
     program.chmod(0o755)
     place.mkdir()
     monkeypatch.setattr(caisson, "BINARY", program)

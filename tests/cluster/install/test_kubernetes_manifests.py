@@ -1,13 +1,12 @@
 """The plain manifests for Kubernetes fit the API's schemas and each other. tests/nemesis/kubernetes_manifests.py runs
 them, where a Kubernetes can run."""
-import os
 import subprocess
 import sys
 
 import pytest
+import yaml
 
 import caisson
-import pip_tool
 
 pytestmark = pytest.mark.long
 FOLDER = caisson.ROOT / "scripts" / "packaging" / "kubernetes"
@@ -15,13 +14,8 @@ FILES = ("volumes.yaml", "init.yaml", "caisson.yaml")
 
 
 @pytest.fixture(name="documents")
-def read_documents(monkeypatch):
+def read_documents():
     """(kind, name) -> document."""
-    try:
-        monkeypatch.syspath_prepend(str(pip_tool.install(*pip_tool.KUBERNETES_VALIDATE)))
-    except pip_tool.CannotRun as why:
-        pytest.skip(str(why))
-    import yaml  # pylint: disable=import-outside-toplevel # It comes with that package.
     found = {}
     for name in FILES:
         for document in yaml.safe_load_all((FOLDER / name).read_text()):
@@ -30,10 +24,8 @@ def read_documents(monkeypatch):
 
 
 def test_the_manifests_fit_the_schemas(documents):
-    tool = pip_tool.install(*pip_tool.KUBERNETES_VALIDATE)
     done = subprocess.run([sys.executable, "-m", "kubernetes_validate", "--strict", *(FOLDER / name for name in FILES)],
-                          capture_output=True, text=True, timeout=120, check=False,
-                          env={**os.environ, "PYTHONPATH": str(tool)})
+                          capture_output=True, text=True, timeout=120, check=False)
     assert done.returncode == 0, done.stdout + done.stderr
     # A kind without a schema would only be a warning.
     assert done.stdout.count(" passed for resource ") == len(documents), done.stdout + done.stderr

@@ -1,5 +1,4 @@
 """The commands in the manual work as printed: see manual.py."""
-import re
 import shutil
 import subprocess
 
@@ -10,7 +9,6 @@ import caisson
 import conda_tool
 import go_tool
 import manual
-import pip_tool
 import rights
 
 # after_demo.py runs the README, because its example needs the cluster of the demo. test_production.py runs the
@@ -37,11 +35,6 @@ def test_commands_work_as_printed(page, binary, tmp_path, monkeypatch):
                 monkeypatch.setenv(name, str(conda_tool.install(*tool)))
     except conda_tool.CannotRun as why:
         pytest.skip(str(why))
-    if re.search(r"tests/manual/machines/(ci|hooks)\.sh", steps):
-        try:  # For jobs.py.
-            monkeypatch.setenv("JOBS_PATH", str(pip_tool.install(*pip_tool.CHECK_JSONSCHEMA)))
-        except pip_tool.CannotRun as why:
-            pytest.skip(str(why))
     place = tmp_path / "place"
     place.mkdir()
     manual.run(caisson.ROOT / page, place)
@@ -51,10 +44,6 @@ def test_commands_work_as_printed(page, binary, tmp_path, monkeypatch):
 @rights.needs_namespaces
 @pytest.mark.skipif(not shutil.which("busybox"), reason="Debian's busybox-static is not installed (scripts/setup)")
 def test_a_recipe_runs_with_only_busybox_and_curl(binary, tmp_path, monkeypatch):
-    try:
-        monkeypatch.setenv("JOBS_PATH", str(pip_tool.install(*pip_tool.CHECK_JSONSCHEMA)))
-    except pip_tool.CannotRun as why:
-        pytest.skip(str(why))
     subprocess.run([caisson.ROOT / "scripts" / "static"], check=True, timeout=1100)
     architecture = subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip()
     monkeypatch.setenv("CAISSON_STATIC", str(caisson.ROOT / "build" / "out" / f"caisson-linux-{architecture}"))
@@ -78,11 +67,10 @@ def strict(schema):
 
 
 @pytest.mark.long
-def test_flux_knows_the_documents_of_its_recipe(monkeypatch):
+def test_flux_knows_the_documents_of_its_recipe():
     try:
-        monkeypatch.syspath_prepend(str(pip_tool.install(*pip_tool.CHECK_JSONSCHEMA)))
         definitions = go_tool.source(*go_tool.FLUX) / "config" / "crd" / "bases"
-    except (go_tool.CannotRun, pip_tool.CannotRun) as why:
+    except go_tool.CannotRun as why:
         pytest.skip(str(why))
     from ruamel.yaml import YAML  # pylint: disable=import-outside-toplevel
     yaml = YAML(typ="safe", pure=True)

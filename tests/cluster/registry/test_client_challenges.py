@@ -11,7 +11,6 @@ import caisson
 import conda_tool
 import go_tool
 import ldap_server
-import pip_tool
 from accounts import new_user
 from artifacts import push_chart
 from client_programs import call, must, tool
@@ -78,9 +77,8 @@ def _site(binary, tmp_path_factory):
 
 
 @pytest.mark.parametrize("way", ["direct", *PROXIES])
-def test_oras_py_keeps_its_password_at_the_registry(site, way, tmp_path, monkeypatch):
+def test_oras_py_keeps_its_password_at_the_registry(site, way, tmp_path):
     cluster, login, addresses = site
-    monkeypatch.setenv("PYTHONPATH", str(tool(pip_tool.install, pip_tool.ORAS_PY)))
     target = ("http", host(cluster, 1)) if way == "direct" else ("https", addresses[way])
     done = call(sys.executable, "-c", ORAS_PY, *target, f"team/{way}", *login, home=tmp_path, timeout=120)
     if way == "replaces-host":

@@ -1,6 +1,5 @@
 """The manual as a site (scripts/manual), in a real browser that cannot reach the internet."""
 import html
-import importlib.util
 import posixpath
 import re
 import subprocess
@@ -11,8 +10,7 @@ import caisson
 import manual
 from browser import DESK, PHONE, axe
 
-pytestmark = [pytest.mark.long, pytest.mark.skipif(not importlib.util.find_spec("mkdocs"),
-                                                   reason="MkDocs is not installed (scripts/setup --clang)")]
+pytestmark = pytest.mark.long
 
 
 @pytest.fixture(scope="module")

@@ -5,6 +5,9 @@
 export ANSIBLE_SSH_EXECUTABLE=$hardware/ssh ANSIBLE_SSH_TRANSFER_METHOD=piped ANSIBLE_PIPELINING=true \
     ANSIBLE_REMOTE_USER=root ANSIBLE_PYTHON_INTERPRETER=/usr/bin/python3 ANSIBLE_NOCOLOR=true LC_ALL=C.UTF-8
 
+# The first Ansible in PATH is the newest, from build/python. Tests use Debian's unless they name another.
+ansible-playbook() { "${playbook_program:-/usr/bin/ansible-playbook}" "$@"; }
+
 prepare_ansible() {
     cat >$hardware/ssh <<END
 #!/bin/bash

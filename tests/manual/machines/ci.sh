@@ -51,7 +51,7 @@ END
 # The CI system signs a token for each job with the key in jwks.json.
 sign_tokens() { # ISSUER CLAIM=VALUE...
     export CAISSON_ID_TOKEN
-    CAISSON_ID_TOKEN=$(PYTHONPATH=$checkout/tests/support/cluster /usr/bin/python3 - "$@" <<'END'
+    CAISSON_ID_TOKEN=$(PYTHONPATH=$checkout/tests/support/cluster python3 - "$@" <<'END'
 import json
 import pathlib
 import sys
@@ -83,7 +83,7 @@ fails_without_download() { # COMMAND...
 }
 
 check() { # SCHEMA FILE
-    PYTHONPATH=$JOBS_PATH /usr/bin/python3 -m check_jsonschema --builtin-schema "vendor.$1" "$2"
+    python3 -m check_jsonschema --builtin-schema "vendor.$1" "$2"
 }
 
 digest() { # REPOSITORY:TAG
@@ -133,7 +133,7 @@ deployed() { # DIRECTORY
     if command -v kubectl >/dev/null; then
         kubectl kustomize "$1" | sed -n 's/.*image: //p'
     else
-        PYTHONPATH=$JOBS_PATH /usr/bin/python3 - "$1/kustomization.yaml" <<'END'
+        python3 - "$1/kustomization.yaml" <<'END'
 import sys
 from ruamel.yaml import YAML
 settings = YAML(typ="safe", pure=True).load(open(sys.argv[1], encoding="utf-8"))

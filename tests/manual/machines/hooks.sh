@@ -13,7 +13,7 @@ mkdir -p /tmp/machines/work
 printf '127.0.0.9 %s.example\n' deploy chat updater flux kargo gitlab >>"$machines/hosts"
 echo '127.0.0.9 api.github.com' >>"$machines/hosts"
 
-PYTHONPATH=$checkout/tests/support/programs /usr/bin/python3 - <<'END' >/tmp/hooks/log 2>&1 &
+PYTHONPATH=$checkout/tests/support/programs python3 - <<'END' >/tmp/hooks/log 2>&1 &
 import http.server
 import pathlib
 import pickle
@@ -48,7 +48,7 @@ soon test -e /tmp/hooks/ready
 
 # Waits until this Python expression holds for the last `request` to a host, with the names of event_readers.py.
 received() { # HOST EXPRESSION
-    soon env "PYTHONPATH=$checkout/tests/support/programs:$PWD" /usr/bin/python3 -c "
+    soon env "PYTHONPATH=$checkout/tests/support/programs:$PWD" python3 -c "
 import pickle
 from event_readers import *
 request = pickle.load(open('/tmp/hooks/$1', 'rb'))

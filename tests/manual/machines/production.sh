@@ -10,7 +10,7 @@ mkdir -p /tmp/workstation
 cd /tmp/workstation || exit
 
 block() { # PAGE TEXT: prints the block of that page that contains the text
-    /usr/bin/python3 -B "$checkout/tests/support/cluster/manual.py" "docs/$1" "$2"
+    python3 -B "$checkout/tests/support/cluster/manual.py" "docs/$1" "$2"
 }
 
 within() { # SECONDS COMMAND...: repeats the command until it succeeds
@@ -36,7 +36,8 @@ prepare_workstation() {
     mkdir -p $hardware/etc{,.work} $given
     mount -t overlay overlay -o lowerdir=/etc,upperdir=$hardware/etc,workdir=$hardware/etc.work /etc
     mount --bind /tmp/registries /etc/containers/registries.conf.d
-    for place in /usr/local/bin /run /var/lib/containers; do [[ ! -d $place ]] || mount -t tmpfs tmpfs $place; done
+    cover /usr/local/bin
+    for place in /run /var/lib/containers; do [[ ! -d $place ]] || mount -t tmpfs tmpfs $place; done
     mkdir -p $given/dpkg/{info,updates}
     for file in status info/format; do cp /var/lib/dpkg/$file $given/dpkg/$file; done
     find /var/lib/dpkg/info -name '*.list' -printf "$given/dpkg/info/%f\n" | xargs touch

@@ -34,7 +34,7 @@ ci() {
     local code=0
     env -u REGISTRY_AUTH_FILE -u DOCKER_CONFIG -u XDG_STATE_HOME CAISSON_USER= CAISSON_PASSWORD= CAISSON_URL= \
         HOME="$runner/home" XDG_RUNTIME_DIR="$runner/run" TMPDIR="$runner/tmp" PATH="$job_path" \
-        /usr/bin/python3 "$checkout/tests/support/cluster/jobs.py" "$@" || code=$?
+        python3 "$checkout/tests/support/cluster/jobs.py" "$@" || code=$?
     if grep -rlE --include='*.json' '"(auth|password)"' "$machines" ${JOBS_ROOT:+"$JOBS_ROOT"}; then
         echo "the job left its login in these files"
         return 99

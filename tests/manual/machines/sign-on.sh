@@ -22,7 +22,7 @@ add_host() {
 # start_directory openldap|samba ADDRESS NAME...
 start_directory() {
     add_host "${@:2}"
-    /usr/bin/python3 "$checkout/tests/support/cluster/directory.py" "$@" >"$1.log" 2>&1 &
+    python3 "$checkout/tests/support/cluster/directory.py" "$@" >"$1.log" 2>&1 &
     for _ in {1..1200}; do
         ! grep -qs ready "$1.log" || return 0
         sleep 0.1

@@ -1,22 +1,22 @@
-"""A real browser for the web page: Debian's Chromium, driven by selenium, which is installed for /usr/bin/python3.
-It can reach only this machine. If either is missing, the tests that import this are skipped."""
+"""A real browser for the web page: Debian's Chromium, driven by Selenium. It can reach only this machine. If it is
+missing, the tests that import this are skipped."""
 import contextlib
 import os
 import pathlib
 import tempfile
 
 import pytest
+from selenium import webdriver
+from selenium.common.exceptions import TimeoutException, WebDriverException
+from selenium.webdriver.chrome.service import Service
+from selenium.webdriver.common.keys import Keys
+from selenium.webdriver.support.ui import WebDriverWait
 
 import caisson
 import npm_tool
 
-pytest.importorskip("selenium", reason="Debian's python3-selenium is not installed (scripts/setup --tests)")
-from selenium import webdriver  # noqa: E402
-from selenium.common.exceptions import TimeoutException, WebDriverException  # noqa: E402
-from selenium.webdriver.chrome.service import Service  # noqa: E402
-from selenium.webdriver.common.keys import Keys  # noqa: E402
-from selenium.webdriver.support.ui import WebDriverWait  # noqa: E402
-
+# Selenium's manager would download drivers and send statistics. It does not run while we name the driver ourselves.
+os.environ.update(SE_OFFLINE="true", SE_AVOID_STATS="true")
 CHROMIUM, DRIVER = pathlib.Path("/usr/bin/chromium"), pathlib.Path("/usr/bin/chromedriver")
 if not (CHROMIUM.exists() and DRIVER.exists()):
     pytest.skip("Debian's chromium and chromium-driver are not installed (scripts/setup --tests)",

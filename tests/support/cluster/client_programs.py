@@ -13,7 +13,6 @@ import conda_tool
 import debian_tool
 import go_tool
 import npm_tool
-import pip_tool
 from accounts import new_user
 from clients import need
 
@@ -65,7 +64,7 @@ def _person(cluster):
 def tool(install, module):
     try:
         return install(*module)
-    except (go_tool.CannotRun, conda_tool.CannotRun, npm_tool.CannotRun, pip_tool.CannotRun) as why:
+    except (go_tool.CannotRun, conda_tool.CannotRun, npm_tool.CannotRun) as why:
         pytest.skip(str(why))
 
 

@@ -5,10 +5,10 @@ import os
 import subprocess
 
 import pytest
+import yaml
 
 import caisson
 import conda_tool
-import pip_tool
 
 CHART = caisson.ROOT / "scripts" / "packaging" / "helm" / "caisson"
 ID = "1234567890" * 3 + "e1"  # YAML would take it for a number.
@@ -40,18 +40,16 @@ EVERYTHING = {
 
 
 @functools.cache
-def tools():
-    """Returns helm's path, and the folder with kubernetes_validate and yaml."""
+def _helm():
     try:
-        return conda_tool.install(*conda_tool.HELM), pip_tool.install(*pip_tool.KUBERNETES_VALIDATE)
-    except (conda_tool.CannotRun, pip_tool.CannotRun) as why:
+        return conda_tool.install(*conda_tool.HELM)
+    except conda_tool.CannotRun as why:
         return pytest.skip(str(why))
 
 
 @pytest.fixture(autouse=True)
 def _tools(monkeypatch, tmp_path):
-    monkeypatch.syspath_prepend(str(tools()[1]))
-    monkeypatch.setenv("PATH", f"{tools()[0].parent}:{os.environ['PATH']}")
+    monkeypatch.setenv("PATH", f"{_helm().parent}:{os.environ['PATH']}")
     for kind in ("CACHE", "CONFIG", "DATA"):
         monkeypatch.setenv(f"HELM_{kind}_HOME", str(tmp_path / "helm"))
 
@@ -68,7 +66,6 @@ def must(*command, **more):
 
 
 def parse(text):
-    import yaml  # pylint: disable=import-outside-toplevel # It comes with kubernetes-validate.
     return [document for document in yaml.safe_load_all(text) if document]
 
 

@@ -28,8 +28,6 @@ import sys
 import tempfile
 import threading
 
-sys.path[:0] = [path for path in os.environ.get("JOBS_PATH", "").split(":") if path]
-
 
 def load(path):
     from ruamel.yaml import YAML  # pylint: disable=import-outside-toplevel # Jenkins needs none.

@@ -79,7 +79,15 @@ export HOME=/tmp/home REGISTRY_AUTH_FILE=/tmp/home/auth.json PATH=/tmp/images/bi
 export CLUSTER_SCRIPT=$root/scripts/cluster
 start_node() { "$CLUSTER_SCRIPT" supervise /tmp/nodes "$@"; } # LOG COMMAND...; prints the pid
 signal_node() { echo "signalled $2 $1" >>/tmp/nodes/history && kill "-$1" "$2"; } # SIGNAL PID
-export -f start_node signal_node
+# Lets a page install Caisson there. An empty file system would hide the tools in /usr/local, which may include Python.
+cover() { # FOLDER
+    local top
+    top=$(mktemp -d /tmp/cover.XXXXXX)
+    mkdir "$top"/{upper,work}
+    mount -t overlay overlay -o "lowerdir=$1,upperdir=$top/upper,workdir=$top/work" "$1" &&
+        find "$1" -xdev -maxdepth 4 -name '*caisson*' -prune -exec rm -r {} +
+}
+export -f start_node signal_node cover
 (cd /tmp/images && start_node /tmp/images/log caisson serve --listen "$hub" >/dev/null)
 for _ in {1..300}; do
     ! curl -sf "http://$hub/readyz" >/dev/null || break
@@ -95,7 +103,7 @@ bash /tmp/images/page.sh 3>&- || code=$?
 histories=(/tmp/*/history)
 options=()
 ((code == 0)) || options=(--keep-logs)
-/usr/bin/python3 tests/support/cluster/crashes.py "${options[@]}" "${histories[@]%/*}" 2>&3
+python3 tests/support/cluster/crashes.py "${options[@]}" "${histories[@]%/*}" 2>&3
 exit "$code"
 """
 # The `caisson` on the PATH. It records exit codes, which a pipe, `!` or `||` would hide. A node must keep the

@@ -1,6 +1,6 @@
 """Pictures of the web page for the README and the manual, of a cluster that it starts:
 
-    /usr/bin/python3 tests/support/cluster/pictures.py docs/pictures
+    build/python/bin/python3 tests/support/cluster/pictures.py docs/pictures
     pngquant --force --ext .png --strip docs/pictures/*.png     # Debian's: a third of the size
 """
 import base64

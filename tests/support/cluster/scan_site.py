@@ -2,13 +2,34 @@
 import contextlib
 import itertools
 import os
+import pathlib
 import re
+import shlex
+import shutil
 import subprocess
+import sys
 
 import caisson
 import scanning
 
 _numbers = itertools.count(1)
+
+
+def _path_for(program, folder):
+    """Returns the worker's PATH. Its sandbox shows only the system's folders, and our Python may be elsewhere. So for
+    a stand-in, the worker finds a bwrap in this folder that adds the interpreter. Real scanners get no addition."""
+    if not os.path.isfile(program) or not (bwrap := shutil.which("bwrap")):
+        return os.environ["PATH"]
+    with open(program, "rb") as file:
+        if b"python3" not in file.readline(100):
+            return os.environ["PATH"]
+    python = pathlib.Path(sys.executable).resolve()
+    prefix = str(python.parents[1])
+    command = shlex.join([bwrap, "--ro-bind", prefix, prefix, "--setenv", "PATH", str(python.parent)])
+    folder.mkdir(exist_ok=True)
+    (folder / "bwrap").write_text(f'#!/bin/sh\nexec {command} "$@"\n')
+    (folder / "bwrap").chmod(0o755)
+    return f"{folder}:{os.environ['PATH']}"
 
 
 class Site:
@@ -45,6 +66,8 @@ class Site:
         """Changes keys of the worker's file."""
         text = re.sub(rf"(?m)^({'|'.join(keys)}):.*\n", "", self.file.read_text())
         self.file.write_text(text + "".join(f"{key}: {value}\n" for key, value in keys.items()))
+        if "program" in keys:
+            self.environment["PATH"] = _path_for(keys["program"], self.file.with_suffix(".bin"))
 
     def push_database(self, *more):
         """Each is newer than the one before. more: advisories beside the usual ones."""

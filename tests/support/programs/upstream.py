@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A registry of somebody else on loopback: with a token service, a CDN, counters, and every bad habit that registries
 have. Standard library only.
 
