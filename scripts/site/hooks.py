@@ -18,6 +18,8 @@ STYLE = """
     .md-tabs__link { opacity: 1 }
     .md-tabs__link--active, .md-tabs__item--active a, .md-typeset a { text-decoration: underline }
     [data-md-color-scheme=slate][data-md-color-primary] { --md-typeset-a-color: #9fb0f5 }
+    .md-typeset pre { display: block; overflow-x: auto }
+    .md-typeset pre > code { box-sizing: border-box; min-width: 100%; width: max-content }
 """
 PARSER = MarkdownIt("commonmark").enable("table")
 
@@ -85,7 +87,8 @@ def on_post_page(html: str, **_others: Any) -> str:
     """Fixes what the theme lacks for screen readers, keyboards and weak eyes."""
     for old, new in (('class="md-search" ', 'class="md-search" aria-label="Search" '),
                      ('class="md-search__scrollwrap" data', 'class="md-search__scrollwrap" tabindex="0" data'),
-                     ("<pre><code", '<pre><code tabindex="0"'),
+                     # Without a mouse, the theme takes the tabindex from <code>. So STYLE lets <pre> scroll instead.
+                     ("<pre><code", '<pre tabindex="0"><code'),
                      ("</head>", f"<style>{STYLE}</style></head>")):
         html = html.replace(old, new)
     return html
