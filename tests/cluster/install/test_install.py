@@ -115,9 +115,11 @@ class Shell:
     inserts all completions into the line."""
 
     def __init__(self, command, setup, environment):
-        self.process, self.terminal = pty.fork()
-        if self.process == 0:
-            os.execvpe(command[0], command, environment)
+        # Not pty.fork(), whose child can deadlock if this process has threads, as the workers of xdist do.
+        self.terminal, theirs = pty.openpty()
+        self.process = subprocess.Popen(["setsid", "--ctty", *command], stdin=theirs, stdout=theirs, stderr=theirs,
+                                        env=environment)
+        os.close(theirs)
         self.ask(setup)
 
     def read(self, mark):
@@ -140,7 +142,7 @@ class Shell:
 
     def close(self):
         os.close(self.terminal)
-        os.waitpid(self.process, 0)
+        self.process.wait()
 
 
 def start(shell, share, home):

@@ -8,7 +8,7 @@ cd /tmp/machines || exit
 for i in 1 2 3; do ip address add "10.0.0.$i/32" dev lo; done
 
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30 -subj "/CN=Example CA" \
-    -keyout ca.key -out ca.crt 2>/dev/null
+    -addext keyUsage=critical,keyCertSign,cRLSign -keyout ca.key -out ca.crt 2>/dev/null
 openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=registry.example" \
     -keyout registry.key -out registry.csr 2>/dev/null
 openssl x509 -req -in registry.csr -CA ca.crt -CAkey ca.key -days 30 -out registry.crt \

@@ -74,6 +74,7 @@ class Browser(urllib.request.HTTPRedirectHandler):
                 return answer.geturl(), answer.read().decode()
         except urllib.error.HTTPError as error:
             if error.code in (302, 303):
+                error.close()
                 return error.headers["Location"], None
             raise AssertionError(f"{url}: {error.code} {error.read().decode(errors='replace')[:2000]}") from error
 
