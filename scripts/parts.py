@@ -213,12 +213,12 @@ LONG_PARTS = {
     "playbook": Part("the Ansible playbook, on machines with systemd", "--long", [
         Build("release"), *TOOLS, Pytest(PLAYBOOK, LONG, workers=1)]),
     "alone": Part("the tests with tight time limits", "--long", [*PROGRAMS, Pytest(END_TO_END, ALONE, workers=1)]),
-    "simulator": Part("all seeds of the simulator, also with a sanitized libraft, and the seeded bugs", "--tests", [
+    "simulator": Part("all seeds of the simulator, also with a sanitized libraft, and the seeded bugs", "--clang", [
         Build("release"), Ctest("release", "^sim/"),
         Check("the source of libraft", "scripts/unpack-libraft --source"),
-        Build("release", ["sim_world_checked"]),
+        Build("clang", ["sim_world_checked"]),
         Together([Check(f"the simulator with libraft's assertions and sanitizers: {seeds}",
-                        f"build/tests/sim_world_checked {seeds}")
+                        f"build/clang/tests/sim_world_checked {seeds}")
                   for seeds in ("--pinned", "--seeds 1 250", "--seeds 251 250")]),
         Check("seeded bugs are caught", f"scripts/in-memory scripts/seeded-bugs --jobs {CORES}")]),
     "sanitized-units": Part("the unit tests with sanitizers", "--clang", [Build("asan"), Ctest("asan", ".")]),
