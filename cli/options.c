@@ -142,7 +142,7 @@ static int take_options(int argc, char **argv, const struct cli_command *command
     bool is_over = false, is_valid = true;
 
     PRE(argc >= 1);
-    given = memory_zero_array((size_t)(argc + 1), sizeof(struct cli_option *));
+    given = memory_zero_array((size_t)argc + 1, sizeof(struct cli_option *));
     for (int i = 1; i < argc && is_valid; i++) {
         if (!is_over && strcmp(argv[i], "--") == 0) {
             is_over = true;

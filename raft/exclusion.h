@@ -3,6 +3,8 @@
 
 #include "base/error.h"
 
+#include <stdint.h>
+
 /* Why a member must not take part in its cluster with the state that it has. The member stores the
  * reason as a file in log/ when it learns it, because a service manager starts it again and again,
  * and the member that told it may be gone by then. A join or a recovery replaces log/, and so ends

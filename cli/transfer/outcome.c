@@ -238,6 +238,7 @@ static void print_yaml(const struct plan *plan, const char *source, const struct
 
     CHECK(out != NULL);
     print_json(out, plan, source, counts, result);
+    /* cppcheck-suppress deallocuse ; it takes the text of the assertion for a use. */
     CHECK(fclose(out) == 0);
     document = json_loadb(text, size, 0, NULL);
     CHECK(document != NULL);

@@ -150,7 +150,7 @@ void retrier_tick(struct retrier *retrier)
     } else if (now_ms >= retrier->wish_ms) {
         uv_mutex_lock(&bucket->lock);
         options.only = bucket->wished;
-        bucket->wished.algorithm = 0;
+        bucket->wished = (struct digest){};
         uv_mutex_unlock(&bucket->lock);
         if (options.only.algorithm != 0) {
             start(retrier, &options);

@@ -262,7 +262,7 @@ static void review_some(struct review *review, struct catalog_txn *txn, uint64_t
     }
     if (!review->is_running && now_ms >= review->due_ms) {
         review->is_running = true;
-        review->last = (struct digest){.algorithm = 0};
+        review->last = (struct digest){};
         review->due_ms = stage_receipts_review_due(txn, now_ms);
     }
     if (review->is_running) {

@@ -160,7 +160,7 @@ static void add_tags(struct listing *listing, struct bytes target)
             continue;
         }
         if (catalog_tag(listing->txn, target, tag, &there) != OK) {
-            there.digest = (struct digest){.algorithm = 0};
+            there.digest = (struct digest){};
         }
         add(listing, tag, &here.digest, &there.digest);
     }

@@ -56,7 +56,7 @@ void exchange_fail_referred(struct exchange *exchange, const struct digest *dige
                             const struct command_result *result)
 {
     struct bytes repository = exchange_parameter(exchange, "name");
-    struct digest found = {.algorithm = 0};
+    struct digest found = {};
     struct naming naming = {.digest = digest, .left = SEARCHED_MAX};
     struct manifest_record manifest;
     struct digest each;
@@ -135,7 +135,7 @@ bool if_match_read(struct exchange *exchange, struct digest *out)
 {
     struct bytes text = exchange_header(exchange, "If-Match");
 
-    *out = (struct digest){.algorithm = 0};
+    *out = (struct digest){};
     if (text.data == NULL) {
         return true;
     }

@@ -259,7 +259,7 @@ static uint64_t revision_of(const struct lookup *lookup, struct digest *logged)
     struct catalog_txn txn;
     uint64_t revision = 0;
 
-    *logged = (struct digest){.algorithm = 0};
+    *logged = (struct digest){};
     catalog_read(lookup->remotes->home->catalog, &txn);
     if (lookup->kind == REMOTE_ASK_TAG && !lookup->is_direct &&
         catalog_tag(&txn, bytes_of_string(lookup->repository), bytes_of_string(lookup->reference),

@@ -12,7 +12,7 @@
 static size_t count_images(struct catalog_txn *txn, const struct receipted_stage *stage,
                            struct bytes kept)
 {
-    const struct digest first = {.algorithm = 0};
+    const struct digest first = {};
     struct digest id;
     size_t n = 0;
 
@@ -57,6 +57,7 @@ static void warn_of_stage(struct catalog_txn *txn, const struct receipted_stage 
     if (is_same_place && bytes_equal(after->repos.text, before->pattern)) {
         return;
     }
+    /* cppcheck-suppress nullPointer ; is_same_place implies after. */
     n = count_images(txn, before, is_same_place ? after->repos.text : BYTES_NONE);
     if (n == 0) {
         return;

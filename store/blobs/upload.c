@@ -112,7 +112,7 @@ void upload_expect(struct upload *upload, enum digest_algorithm algorithm)
 
 enum digest_algorithm upload_algorithm(const struct upload *upload)
 {
-    return upload->hash.algorithm;
+    return (enum digest_algorithm)upload->hash.algorithm;
 }
 
 uint64_t upload_size(const struct upload *upload)

@@ -34,7 +34,7 @@ static void split_reference(struct bytes text, struct bytes *repository, struct 
 {
     ptrdiff_t at = bytes_find(text, '@'), colon = at < 0 ? bytes_find(text, ':') : -1;
 
-    *digest = (struct digest){.algorithm = 0};
+    *digest = (struct digest){};
     *tag = colon < 0 ? BYTES_NONE : bytes_slice(text, (size_t)colon + 1, text.size);
     *repository = bytes_slice(text, 0,
                               at >= 0      ? (size_t)at

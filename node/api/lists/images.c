@@ -72,7 +72,7 @@ static json_t *page_json(struct catalog_txn *txn, struct bytes repository, const
 enum error images_get(struct api_call *call)
 {
     struct bytes repository = api_query(call, "repository");
-    struct digest after = {.algorithm = 0};
+    struct digest after = {};
     struct page page;
     enum error error = page_read(call, PAGE_DEFAULT, PAGE_MAX, &page);
 

@@ -182,9 +182,9 @@ static bool find_next(const json_t *manifest, struct digest *out)
                                    ? config
                                    : json_array_get(json_object_get(manifest, "layers"), 0);
 
-    *out = (struct digest){.algorithm = 0};
+    *out = (struct digest){};
     if (digest_parse(json_member_bytes(descriptor, "digest"), out) != OK) {
-        *out = (struct digest){.algorithm = 0};
+        *out = (struct digest){};
     }
     return json_is_array(images);
 }
@@ -206,7 +206,7 @@ static void note_manifest(struct check *check)
 
     if (json_parse(body, UPSTREAM_MANIFEST_MAX, &manifest, &why) != OK) {
         check_note(check, false, json_sprintf("the manifest is not valid JSON: %.200s", why.text));
-        check->next.algorithm = 0;
+        check->next = (struct digest){};
         check->step = CHECK_REFERRERS;
         return;
     }

@@ -129,7 +129,7 @@ static enum error tag_put(struct api_call *call)
 static enum error tag_delete(struct api_call *call)
 {
     struct bytes tag = api_query(call, "tag"), text = api_query(call, "digest");
-    struct digest expected = {.algorithm = 0};
+    struct digest expected = {};
     enum error error = check_tag(call, tag);
 
     if (error == OK && text.data != NULL) {

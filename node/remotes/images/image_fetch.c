@@ -531,7 +531,7 @@ void image_fetch_start_slowly(struct worker *worker, struct image_fetch *fetch,
     snprintf(fetch->repository, sizeof fetch->repository, BYTES_FMT, BYTES_ARG(repository));
     if (digest_parse(reference, &fetch->root) != OK) {
         PRE(reference.size <= TAG_MAX_SIZE);
-        fetch->root = (struct digest){.algorithm = 0};
+        fetch->root = (struct digest){};
         snprintf(fetch->tag, sizeof fetch->tag, BYTES_FMT, BYTES_ARG(reference));
     }
     fetch->tag_request.data = fetch->manifest.data = fetch->referrers.data = fetch;

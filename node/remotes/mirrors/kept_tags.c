@@ -13,9 +13,7 @@ struct digest kept_digest(const json_t *kept, struct bytes tag)
     struct digest digest;
 
     snprintf(name, sizeof name, BYTES_FMT, BYTES_ARG(tag));
-    return digest_parse(json_member_bytes(kept, name), &digest) == OK
-               ? digest
-               : (struct digest){.algorithm = 0};
+    return digest_parse(json_member_bytes(kept, name), &digest) == OK ? digest : (struct digest){};
 }
 
 void remember_digest(json_t *kept, struct bytes tag, const struct digest *digest)

@@ -266,7 +266,7 @@ static void tag_done(struct sync *sync)
 /* Make the next sync fetch this image again, with all attachments, which costs little. */
 static void ask_again(struct sync *sync, size_t at)
 {
-    remember_digest(sync->kept, tag_at(sync, at), &(struct digest){.algorithm = 0});
+    remember_digest(sync->kept, tag_at(sync, at), &(struct digest){});
 }
 
 /* Skip n tags. If this sync includes all attachments, the next one requests theirs. */

@@ -418,7 +418,7 @@ void command_remote_tag(struct buffer *out, const struct command_id *id, struct 
 static void tag_lose(const struct acting *acting, struct bytes tag, uint64_t gone_ms,
                      struct outcome *outcome)
 {
-    static const struct digest none = {.algorithm = 0};
+    static const struct digest none = {};
     struct catalog_txn *txn = acting->context.txn;
     struct table_key key = key_of_names(acting->repository, tag);
     struct tag_record old;

@@ -125,7 +125,7 @@ static bool are_unrelated_images(struct catalog_txn *txn, struct bytes repositor
 {
     struct manifest_record first, second;
     struct reference reference;
-    struct digest top = {.algorithm = 0};
+    struct digest top = {};
 
     if (catalog_level(txn) < LEVEL_8 || catalog_manifest(txn, repository, earlier, &first) != OK ||
         !manifest_is_runnable(&first) || catalog_manifest(txn, repository, later, &second) != OK) {

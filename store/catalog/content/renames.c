@@ -300,7 +300,7 @@ void command_repository_rename(struct buffer *out, const struct command_id *id, 
                                struct bytes from, struct bytes to, uint64_t alias_ms,
                                const struct digest *holds)
 {
-    static const struct digest any = {.algorithm = 0};
+    static const struct digest any = {};
 
     command_begin(out, COMMAND_REPOSITORY_RENAME, id, actor);
     pack_array(out, 4);

@@ -106,7 +106,7 @@ void command_tag_expire(struct buffer *out, const struct command_id *id, struct 
                         struct bytes repository, const struct bytes *tags, size_t n,
                         const struct digest *digest, uint64_t in_ms)
 {
-    static const struct digest any = {.algorithm = 0};
+    static const struct digest any = {};
 
     PRE(n <= TAG_EXPIRE_MAX);
     command_begin(out, COMMAND_TAG_EXPIRE, id, actor);

@@ -15,7 +15,7 @@
 #include <string.h>
 
 #define PLACE "the mirror"
-constexpr int64_t TIME_MAX = 3650ll * 24 * 3600 * 1000;
+constexpr int64_t TIME_MAX = 3650LL * 24 * 3600 * 1000;
 constexpr int BUDGET_MAX = 1000000;
 
 static const char *const members[] = {"remote",    "follow",   "repositories", "tags",

@@ -15,8 +15,8 @@
 #include <string.h>
 
 constexpr unsigned FRESH_DEFAULT_MS = 60000;
-constexpr int64_t TIME_MAX_MS = 3650ll * 24 * 3600 * 1000;
-constexpr int64_t SIZE_MAX_BYTES = 1ll << 53;
+constexpr int64_t TIME_MAX_MS = 3650LL * 24 * 3600 * 1000;
+constexpr int64_t SIZE_MAX_BYTES = 1LL << 53;
 constexpr unsigned COPIES_OF_REMOTES = 2;
 #define PLACE      "the remote"
 #define DOCKER_HUB "docker-hub"

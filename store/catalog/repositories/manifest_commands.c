@@ -188,7 +188,7 @@ static bool tag_is_as_expected(struct catalog_txn *txn, struct bytes repository,
 static bool condition_holds(struct catalog_txn *txn, const struct put_body *put,
                             struct outcome *outcome)
 {
-    static const struct digest none = {.algorithm = 0};
+    static const struct digest none = {};
     struct unpacker tags = put->tags;
 
     return put->condition == CONDITION_NONE ||
@@ -510,7 +510,7 @@ size_t command_cost(struct catalog *catalog, struct bytes command)
 void command_tag_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
                         struct bytes repository, struct bytes tag, const struct digest *expected)
 {
-    static const struct digest any = {.algorithm = 0};
+    static const struct digest any = {};
 
     command_begin(out, COMMAND_TAG_DELETE, id, actor);
     pack_array(out, 3);

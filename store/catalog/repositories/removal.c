@@ -75,7 +75,7 @@ static bool find_unreferred(struct removal *removal, size_t *n_references)
             return false;
         }
     }
-    *next = (struct digest){.algorithm = 0};
+    *next = (struct digest){};
     return false;
 }
 
