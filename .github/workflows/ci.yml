@@ -11,7 +11,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     container:
-      image: node:20-bookworm # Debian 12 with git and npm.
+      image: buildpack-deps:bookworm-scm # Debian 12 with git.
       # The tests create namespaces and mount file systems, and their processes need a parent that reaps them.
       options: --privileged --init --volume /dev:/dev
     steps:
@@ -22,6 +22,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
+      - run: scripts/install-tools --node /usr/local
       - run: .ci/run
       - uses: actions/upload-artifact@v4
         if: failure()

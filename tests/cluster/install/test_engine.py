@@ -9,6 +9,7 @@ import shlex
 import shutil
 import signal
 import subprocess
+import sys
 import tarfile
 import tempfile
 
@@ -55,7 +56,7 @@ class Host:
         self.log.touch()
         for name in "bash cat cksum cut dirname mkdir mktemp printenv rm sed sleep".split():
             (self.bin / name).symlink_to(shutil.which(name))
-        (self.bin / "python3").symlink_to("/usr/bin/python3")
+        (self.bin / "python3").symlink_to(sys.executable)
         write(self.bin / "uname", f"#!/bin/sh\necho {kernel}\n")
         for name in ("apt-get", "sudo", *programs):
             write(self.bin / name, ENGINE)
@@ -84,11 +85,13 @@ def test_without_an_engine_nothing_is_installed(tmp_path, release):
                                      ("image", "--platform", "amd64")], ids=lambda command: command[0])
 def test_a_command_is_handed_over_with_its_arguments_and_exit_code(tmp_path, command):
     host = Host(tmp_path, FEDORA, "podman", "docker")
-    done = host.call(*command, CAISSON_BASE_IMAGE="own/debian", https_proxy="http://proxy.example")
+    done = host.call(*command, CAISSON_BASE_IMAGE="own/debian", CAISSON_MICROMAMBA_IMAGE="own/micromamba",
+                     https_proxy="http://proxy.example")
     assert (done.returncode, done.stderr) == (
         7, f"This system is not Debian 12 or 13, so scripts/{command[0]} runs in a Debian container, with podman.\n")
     [build], [run] = host.calls("podman", "build"), host.calls("podman", "run")
     assert "BASE_IMAGE=own/debian" in build and ("SETUP_OPTION=--tests" in build) == (command[0] == "test")
+    assert "MICROMAMBA_IMAGE=own/micromamba" in build
     assert run[run.index("--inside") + 1:] == [f"scripts/{command[0]}", *command[1:]]
     assert f"{host.checkout}:/checkout:ro" in run and "https_proxy" in run and "--privileged" not in run
 
@@ -159,7 +162,9 @@ class Foreign:
         subprocess.run(["git", "clone", "--quiet", "--no-local", "--depth=1", caisson.ROOT, self.checkout], check=True)
         subprocess.run(["chown", "-R", f"{OWNER}:{OWNER}", self.checkout], check=True)
         self.environment = os.environ | {"PATH": f"{place}:{os.environ['PATH']}", "CAISSON_ENGINE": "podman",
-                                         "CAISSON_BASE_IMAGE": "localhost/base", "REGISTRY_AUTH_FILE": f"{place}/auth"}
+                                         "CAISSON_BASE_IMAGE": "localhost/base",
+                                         "CAISSON_MICROMAMBA_IMAGE": "localhost/micromamba",
+                                         "REGISTRY_AUTH_FILE": f"{place}/auth"}
         self.holder = subprocess.Popen(["unshare", "--mount", "sh", "-c", HOLD, place / "os-release"],
                                        stdout=subprocess.PIPE, text=True)
         assert self.holder.stdout.readline() == "ready\n"
@@ -180,6 +185,7 @@ class Foreign:
 def foreign():
     rights.need_namespaces()
     need("mmdebstrap")
+    micromamba = shlex.quote(need("micromamba"))
     if not (caisson.ROOT / ".git").exists():
         pytest.skip("this test clones the last commit, and this tree has no .git")
     with tempfile.TemporaryDirectory(dir="/var/tmp", prefix="c") as place:
@@ -187,6 +193,8 @@ def foreign():
         try:
             host.run(f"scripts/debian-root make {place}/base 12 ca-certificates && "
                      f"tar -c -C {place}/base . | podman import - localhost/base")
+            host.run(f"install -D {micromamba} {place}/micromamba/bin/micromamba && "
+                     f"tar -c -C {place}/micromamba . | podman import - localhost/micromamba")
             yield host
         finally:
             try:
@@ -259,6 +267,7 @@ def test_podman_builds_the_same_image_as_the_script(foreign):
     blocks = manual.blocks(caisson.ROOT / "docs" / "install" / "container.md")
     # Only Docker's format has a health check.
     foreign.run(f"{blocks[0].text.splitlines()[0]} --format docker --build-arg BASE_IMAGE=localhost/base "
+                "--build-arg MICROMAMBA_IMAGE=localhost/micromamba "
                 f"--build-arg REVISION={labels['org.opencontainers.image.revision']} "
                 f"--build-arg CREATED={labels['org.opencontainers.image.created']}")
     foreign.run("podman push localhost/caisson oci:../built")
