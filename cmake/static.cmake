@@ -34,7 +34,8 @@ build_from_source(curl lib/libcurl.a -DHTTP_ONLY=ON -DCURL_USE_OPENSSL=ON -DCURL
     -DCURL_CA_BUNDLE=none -DCURL_CA_PATH=none -DBUILD_CURL_EXE=OFF -DBUILD_TESTING=OFF -DBUILD_LIBCURL_DOCS=OFF
     -DCURL_USE_LIBSSH2=OFF -DCURL_USE_LIBPSL=OFF -DUSE_LIBIDN2=OFF -DUSE_NGHTTP2=OFF -DUSE_LIBRTMP=OFF
     -DCURL_BROTLI=OFF -DCURL_ZSTD=OFF -DCURL_ZLIB=OFF)
-build_from_source(md4c src/libmd4c.a)
+# Debian 12's md4c asks for the behavior of CMake 3.4, which CMake 4 refuses.
+build_from_source(md4c src/libmd4c.a -DCMAKE_POLICY_VERSION_MINIMUM=3.5)
 
 find_library(UV_ARCHIVE NAMES libuv_a.a libuv.a)
 target_link_libraries(caisson-static PRIVATE raft llhttp msgpack $<IF:$<BOOL:${UV_ARCHIVE}>,${UV_ARCHIVE},uv>
