@@ -77,6 +77,11 @@ def test_the_installation_needs_micromamba(tmp_path: pathlib.Path) -> None:
     assert done.returncode == 1 and "PATH has no micromamba" in done.stderr and not (tmp_path / "tools").exists()
 
 
+def test_the_installation_refuses_a_path_that_cmake_cannot_use(tmp_path: pathlib.Path) -> None:
+    done = run(SCRIPTS / "install-tools", tmp_path / "my tools", path=make_path(tmp_path))
+    assert done.returncode == 1 and "has a space" in done.stderr and not (tmp_path / "my tools").exists()
+
+
 def test_the_installation_replaces_no_other_program(tmp_path: pathlib.Path) -> None:
     own = tmp_path / "tools" / "bin" / "cmake"
     own.parent.mkdir(parents=True)
