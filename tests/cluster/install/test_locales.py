@@ -2,6 +2,7 @@
 import os
 import shutil
 import subprocess
+import sys
 
 import pytest
 
@@ -45,8 +46,10 @@ def test_the_two_commands_run_their_programs_in_english(foreign, tmp_path, scrip
     scripts = tmp_path / "scripts"
     scripts.mkdir()
     shutil.copy(caisson.ROOT / "scripts" / script, scripts)
-    for name in ("debian-release", "check-space", "setup", "build"):
+    for name in ("debian-release", "check-space", "setup", "setup-python", "build"):
         (scripts / name).symlink_to(shutil.which("true"))
+    (tmp_path / "build/python/bin").mkdir(parents=True)
+    (tmp_path / "build/python/bin/python3").symlink_to(sys.executable)
     (scripts / program).write_text("import os, sys\nprint(sys.stdout.encoding, flush=True)\n"
                                    "os.execlp('readelf', 'readelf', '-h', '/bin/sh')\n")
     said = run(scripts / script, env=foreign)
