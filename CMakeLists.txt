@@ -31,11 +31,6 @@ endfunction()
 add_library_of(base PkgConfig::UV PkgConfig::OPENSSL PkgConfig::CRYPT PkgConfig::JANSSON msgpack Threads::Threads)
 add_library_of(raft caisson_base raft)
 add_library_of(store caisson_base PkgConfig::LMDB)
-if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
-    # The catalog's keys and cursors have 500 bytes, and are zeroed and copied for every read. gcc would use `rep stos`
-    # and `rep movs` for that, which take twice as long as libc at this size.
-    target_compile_options(caisson_store PRIVATE -mstringop-strategy=libcall)
-endif()
 add_library_of(promotion caisson_store PkgConfig::JANSSON PkgConfig::ZLIB)
 add_library_of(node caisson_promotion caisson_raft llhttp PkgConfig::CURL PkgConfig::YAML PkgConfig::MD4C
     PkgConfig::EXPAT PkgConfig::ZLIB)

@@ -3,7 +3,8 @@ set(oldest_GNU 16)
 set(oldest_Clang 22)
 if(NOT CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL "${oldest_${CMAKE_C_COMPILER_ID}}")
     message(FATAL_ERROR "Caisson needs GCC ${oldest_GNU} or clang ${oldest_Clang}, but ${CMAKE_C_COMPILER} is version "
-        "${CMAKE_C_COMPILER_VERSION}. scripts/setup says where to get them. Then delete ${CMAKE_BINARY_DIR}/CMakeCache.txt.")
+        "${CMAKE_C_COMPILER_VERSION}. scripts/setup says where to get them. "
+        "Then delete ${CMAKE_BINARY_DIR}/CMakeCache.txt.")
 endif()
 
 add_library(caisson_flags INTERFACE)
