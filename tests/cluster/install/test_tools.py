@@ -58,6 +58,19 @@ def test_setup_names_all_problems_before_it_installs(tmp_path: pathlib.Path, opt
     assert "scripts/install-tools --node " in done.stderr and "not found" not in done.stderr
 
 
+def test_a_build_with_an_old_cmake_names_the_version(tmp_path: pathlib.Path) -> None:
+    path = make_path(tmp_path, micromamba=None)
+    (path / "cmake").write_text("#!/bin/sh\necho 'cmake version 3.25.1'\n[ \"$1\" = --version ]\n")
+    for name in ("flock", "mkdir", "mktemp", "rm", "tail"):
+        (path / name).symlink_to(str(shutil.which(name)))
+    tree = tmp_path / "tree"
+    shutil.copytree(SCRIPTS, tree / "scripts")
+    shutil.copy(caisson.ROOT / ".python-version", tree)
+    done = run(tree / "scripts" / "build", "release", path=path)
+    assert done.returncode == 1 and f"CMake 4.4 or newer is needed, but {path}/cmake is version 3.25.1" in done.stderr
+    assert "needs micromamba, so install it first" in done.stderr and "Compiling" not in done.stdout
+
+
 def test_a_later_python_is_refused(tmp_path: pathlib.Path) -> None:
     done = run(SCRIPTS / "check-tools", path=make_path(tmp_path, python3="Python 3.16.0"))
     assert done.returncode == 1 and len(problems(done)) == 1 and "scripts/install-tools ~" in done.stderr
