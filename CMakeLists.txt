@@ -61,7 +61,7 @@ if(CMAKE_C_COMPILER_ID STREQUAL "GNU" AND NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
     endforeach()
 endif()
 
-# The web page is one document. It is built into the program as it is and compressed, and so is the API's description.
+# The API's description is built into the program. So is the web page: one document, as it is and compressed.
 file(GLOB page CONFIGURE_DEPENDS node/serve/page/*.html node/serve/page/*.css node/serve/page/*.js)
 add_custom_command(OUTPUT page.html page.html.gz
     COMMAND ${CMAKE_COMMAND} -DFOLDER=${CMAKE_SOURCE_DIR}/node/serve/page -DOUTPUT=page.html
