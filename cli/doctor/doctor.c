@@ -36,7 +36,7 @@
 #include "node/core/config.h"
 #include "node/core/local_url.h"
 #include "node/serve/addresses.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 #include <stdlib.h>

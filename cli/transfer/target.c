@@ -12,6 +12,7 @@
 #include "node/remotes/upstream/reader.h"
 #include "store/catalog/bucket/objects.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <inttypes.h>
 #include <stdatomic.h>

@@ -22,6 +22,7 @@
 #include "node/core/worker.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>

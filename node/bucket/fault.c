@@ -9,6 +9,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 constexpr unsigned REFUSED_MS = 3000;
 constexpr unsigned THROTTLED_MS = 300000;

@@ -13,6 +13,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 

@@ -8,6 +8,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 static void note_unused(struct survey *survey)
 {

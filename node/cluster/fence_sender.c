@@ -18,6 +18,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/recovery/fence.h"
 #include "store/catalog/recovery/old_nodes.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <inttypes.h>

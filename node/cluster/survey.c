@@ -4,8 +4,8 @@
 #include "base/json.h"
 #include "base/text/byte_size.h"
 #include "base/text/shell_word.h"
-#include "store/catalog/level.h"
 #include "store/catalog/members.h"
+#include "store/catalog/replay.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -15,6 +15,7 @@
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/grace.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 

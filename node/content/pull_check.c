@@ -31,6 +31,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/members.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>

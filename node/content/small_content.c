@@ -14,6 +14,7 @@
 #include "store/catalog/content/unfiled.h"
 #include "store/catalog/level.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 /* Members keep their log in memory until a snapshot replaces it, and those of a large catalog are

@@ -18,6 +18,7 @@
 #include "store/catalog/access/seal_secrets.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <inttypes.h>

@@ -18,6 +18,7 @@
 #include "store/catalog/content/commits.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>

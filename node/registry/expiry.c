@@ -17,6 +17,7 @@
 #include "store/catalog/content/tag_expiries.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 uint64_t expiry_parse(struct bytes text)

@@ -10,6 +10,7 @@
 #include "node/http/response.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 static bool cluster_keeps_dates(struct worker *worker)

@@ -34,6 +34,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/machine/catalog.h"
 #include "store/catalog/members.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <limits.h>

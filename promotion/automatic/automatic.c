@@ -24,8 +24,8 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -213,7 +213,7 @@ static bool is_later(const struct taking *taking, const struct automatic_trigger
 {
     struct catalog_txn *txn = taking->context->txn;
 
-    return catalog_level(txn) >= LEVEL_9 &&
+    return !replays_below(txn, LEVEL_9) &&
            catalog_tag(txn, trigger->repository, trigger->tag, record) == OK &&
            record->time_ms > taking->time_ms;
 }
@@ -241,7 +241,7 @@ static void take_tag(struct taking *taking, const struct automatic_trigger *trig
     const char *code = "";
     enum error error;
 
-    if (attachment_tag_is(trigger->tag) && catalog_level(txn) >= LEVEL_7) {
+    if (attachment_tag_is(trigger->tag) && !replays_below(txn, LEVEL_7)) {
         return; /* No request may set such a tag either: see promotion_request_check(). */
     }
     if (catalog_tag(txn, trigger->repository, trigger->tag, &record) != OK ||
@@ -262,7 +262,7 @@ static void take_tag(struct taking *taking, const struct automatic_trigger *trig
         return; /* The tag is not meant for this stage. */
     }
     /* From LEVEL_11 on, that depends on all tags of the image: see automatic_open(). */
-    if (catalog_level(txn) < LEVEL_11 &&
+    if (replays_below(txn, LEVEL_11) &&
         automatic_is_withdrawn(txn, taking->stage, &planned, &why)) {
         leave_out(taking, trigger->repository, trigger->tag, "WITHDRAWN", why.text);
         return;

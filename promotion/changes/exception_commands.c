@@ -9,8 +9,8 @@
 #include "store/catalog/audit/changes/exception_records.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/scans/exceptions.h"
 #include "store/catalog/table.h"
 
@@ -201,7 +201,7 @@ static bool needs_no_vote(struct catalog_txn *txn, const struct exception_record
                           const struct exception_record *before)
 {
     return accepts_no_more(after, before) &&
-           (catalog_level(txn) < LEVEL_9 || bytes_equal(after->reason, before->reason));
+           (replays_below(txn, LEVEL_9) || bytes_equal(after->reason, before->reason));
 }
 
 static bool concerns_pipeline(const void *data, const struct pipeline *pipeline)

@@ -25,9 +25,9 @@
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/history_lifetimes.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/prune_marks.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 #include "store/catalog/virtuals/virtuals.h"
 
@@ -173,15 +173,15 @@ static enum error add_item(struct import *import, const struct import_tag *tag, 
                                     .tags = {{.name = bytes_of_string(tag->name)}},
                                     .n_tags = 1,
                                     .closure = closure};
-    return catalog_level(txn) < LEVEL_7 ? OK
-                                        : closure_check_images(txn, item->source, item->target,
-                                                               &item->root, &closure, NULL, why);
+    return replays_below(txn, LEVEL_7) ? OK
+                                       : closure_check_images(txn, item->source, item->target,
+                                                              &item->root, &closure, NULL, why);
 }
 
 /* Each tag with its digest; from LEVEL_7 on with its closure, too: all that enters. */
 static void hash_plan(struct import *import)
 {
-    bool has_closures = catalog_level(import->context->txn) >= LEVEL_7;
+    bool has_closures = !replays_below(import->context->txn, LEVEL_7);
     struct hasher hasher;
 
     hasher_init(&hasher, DIGEST_SHA256);
@@ -297,7 +297,7 @@ static enum error check_content(struct import *import, struct reason *why)
 {
     struct gate_outcome check = {.result = GATE_PASS, .code = ""};
 
-    if (catalog_level(import->context->txn) < LEVEL_8) {
+    if (replays_below(import->context->txn, LEVEL_8)) {
         return OK;
     }
     storage_check(import->context->txn, &import->record, &check);

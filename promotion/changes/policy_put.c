@@ -24,6 +24,7 @@
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 /* pipeline.put: [name, document, expected revision or nil]; pipeline.decide: [name, revision of the
  * waiting change, yes or no]. Both answer with a policy_result.
@@ -354,7 +355,7 @@ void apply_pipeline_decide(const struct command_context *context, struct unpacke
     if (policy_change_find(context->txn, putting.name, context->now_ms, &change) != OK) {
         (void)outcome_fail(outcome, ERROR_NOT_FOUND,
                            "no change of this pipeline waits: put one with caisson %s",
-                           catalog_level(context->txn) >= LEVEL_7 ? "apply" : "pipeline apply");
+                           !replays_below(context->txn, LEVEL_7) ? "apply" : "pipeline apply");
         return;
     }
     if (!digest_equal(&change.revision, &revision)) {

@@ -11,7 +11,7 @@
 #include "store/catalog/access/users.h"
 #include "store/catalog/audit/changes/scanner_records.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -144,7 +144,7 @@ void scanner_apply(const struct command_context *context, enum command_kind kind
                                      .data = &changing};
     struct vote vote;
 
-    if (catalog_level(context->txn) < LEVEL_8) {
+    if (replays_below(context->txn, LEVEL_8)) {
         apply_by_store(context, kind, body, outcome);
         return;
     }

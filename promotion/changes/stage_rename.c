@@ -11,7 +11,7 @@
 #include "promotion/record/revisions.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 
 #include <string.h>
@@ -60,7 +60,7 @@ static struct succession find_succession(struct catalog_txn *txn, const struct p
                                          const struct pipeline *after)
 {
     struct succession succession = {txn, bytes_of_string(after->name), before, after};
-    enum match first = catalog_level(txn) >= LEVEL_9 ? SAME_PATTERN : SAME_NAME;
+    enum match first = !replays_below(txn, LEVEL_9) ? SAME_PATTERN : SAME_NAME;
     bool is_taken[STAGES_MAX] = {false};
 
     for (size_t i = 0; i < before->n_stages; i++) {
@@ -141,7 +141,7 @@ enum error stage_rename_check(struct catalog_txn *txn, const struct pipeline *pi
     enum error error = OK;
     struct hold hold;
 
-    if (catalog_level(txn) < LEVEL_9 || table_count(txn, TABLE_HOLDS) == 0 ||
+    if (replays_below(txn, LEVEL_9) || table_count(txn, TABLE_HOLDS) == 0 ||
         policy_load(txn, bytes_of_string(pipeline->name), &before, NULL) != OK) {
         return OK;
     }
@@ -243,7 +243,7 @@ void stage_rename_apply(const struct command_context *context, const struct pipe
     bool has_renamed = false;
     struct reason why;
 
-    if (catalog_level(context->txn) < LEVEL_9 ||
+    if (replays_below(context->txn, LEVEL_9) ||
         policy_find_number(context->txn, name, number - 1, &record) != OK ||
         policy_parse(&record, &before, &why) != OK) {
         return;
@@ -280,7 +280,7 @@ static void warn_of_end(const struct succession *succession, size_t i, json_t *w
                 "no stage of pipeline %s takes over the revisions of stage %s, so they can "
                 "no longer be listed, reported or rolled back to: export its report first%s",
                 succession->after->name, stage->name,
-                catalog_level(succession->txn) < LEVEL_9
+                replays_below(succession->txn, LEVEL_9)
                     ? ", or upgrade all nodes before you rename a stage"
                     : ""));
     }

@@ -13,7 +13,7 @@
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -329,7 +329,7 @@ bool vote_passes(const struct command_context *context, const struct pending_cha
                                     .rights = context->rights,
                                     .time_ms = context->stamp_ms,
                                     .until_ms = UINT64_MAX}};
-    if (catalog_level(context->txn) < LEVEL_7) {
+    if (replays_below(context->txn, LEVEL_7)) {
         return true;
     }
     if (pending->approved != NULL && !digest_equal(pending->approved, &pending->revision)) {

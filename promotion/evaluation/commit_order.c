@@ -7,7 +7,7 @@
 #include "promotion/releases/succession.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/read_only.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/untagged_lifetime.h"
 
 #include <stdio.h>
@@ -52,7 +52,7 @@ static bool has_target(const struct promotion *promotion, size_t n, struct bytes
 
 static bool has_precedence(const struct order *order, const struct promotion *promotion)
 {
-    return promotion_is(promotion, KIND_ROLLBACK) && catalog_level(order->txn) >= LEVEL_11;
+    return promotion_is(promotion, KIND_ROLLBACK) && !replays_below(order->txn, LEVEL_11);
 }
 
 /* Does the order of the two matter, if `other` goes first? */
@@ -345,7 +345,7 @@ bool commit_order_find_first(struct catalog_txn *txn, const struct stage *stage,
     const struct order order = {txn, stage, is_ready, data};
     struct chain chain = {.n = 0};
 
-    if (catalog_level(txn) < LEVEL_9 || stage->from == NULL) {
+    if (replays_below(txn, LEVEL_9) || stage->from == NULL) {
         return false;
     }
     append(&chain, promotion);

@@ -28,7 +28,7 @@
 #include "store/catalog/access/users.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/walk_budget.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -393,7 +393,7 @@ static void check_order(struct catalog_txn *txn, const struct stage *stage,
     }
     out = add_outcome(evaluation, "order");
     gate_refuse(out, GATE_PENDING, "NOT_FIRST");
-    if (catalog_level(txn) >= LEVEL_11 &&
+    if (!replays_below(txn, LEVEL_11) &&
         promotion_read_kind(txn, bytes_of_string(first), &kind) == OK && kind == KIND_ROLLBACK) {
         snprintf(out->text, sizeof out->text, "the rollback %s is ready too, and goes first",
                  first);

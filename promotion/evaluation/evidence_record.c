@@ -21,6 +21,7 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/kept_evidence.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdlib.h>
 
@@ -273,7 +274,7 @@ static enum error check_recording(struct catalog_txn *txn, const struct recordin
                                   struct reason *why)
 {
     const struct digest of_subcharts = subcharts_trust();
-    bool needs_keys = catalog_level(txn) < LEVEL_9 ||
+    bool needs_keys = replays_below(txn, LEVEL_9) ||
                       !digest_equal(&recording->place.trust, &of_subcharts);
     struct pipeline *pipeline = NULL;
     struct blob_record blob;

@@ -20,7 +20,7 @@
 #include "promotion/record/promotion.h"
 #include "promotion/record/subcharts.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/scans/scans.h"
 #include "store/catalog/table.h"
 
@@ -105,7 +105,7 @@ static bool may_judge_charts(struct catalog_txn *txn, const struct evaluation *e
     for (size_t i = 0; i < evaluation->n_gates; i++) {
         if (strcmp(evaluation->gates[i].type, gate_kind_chart_images.name) == 0 ||
             strcmp(evaluation->gates[i].type, gate_kind_any.name) == 0) {
-            return catalog_level(txn) >= LEVEL_9;
+            return !replays_below(txn, LEVEL_9);
         }
     }
     return false;

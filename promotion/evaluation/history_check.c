@@ -9,6 +9,7 @@
 #include "promotion/releases/precedent.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -67,7 +68,7 @@ static bool has_target(const struct readers *readers, struct bytes target)
 static bool may_quote(struct catalog_txn *txn, const struct readers *readers,
                       const struct promotion *earlier)
 {
-    for (size_t i = 0; catalog_level(txn) >= LEVEL_11 && i < promotion_size(earlier); i++) {
+    for (size_t i = 0; !replays_below(txn, LEVEL_11) && i < promotion_size(earlier); i++) {
         if (!has_target(readers, earlier->items[i].target)) {
             return false;
         }
@@ -127,7 +128,7 @@ static void write_finding(struct catalog_txn *txn, const struct readers *readers
                      other[0] != '\0' ? " to " : "", other);
         break;
     case PRECEDENT_REPLACED:
-        if (strcmp(other, precedent->name) == 0 && catalog_level(txn) >= LEVEL_11) {
+        if (strcmp(other, precedent->name) == 0 && !replays_below(txn, LEVEL_11)) {
             other = "a rebuild";
         }
         buffer_print(out, "was replaced%s%s", other[0] != '\0' ? " by " : "", other);
@@ -199,7 +200,7 @@ static void write_remedy(struct catalog_txn *txn, const struct stage *stage,
     const struct precedent *first = &findings[0].precedent;
     const char *separator = ", or go back with ";
 
-    if (catalog_level(txn) < LEVEL_11) {
+    if (replays_below(txn, LEVEL_11)) {
         buffer_append_string(out,
                              first->kind == PRECEDENT_LOWERS_TAG
                                  ? "leave out that tag, or use caisson rollback"
@@ -290,7 +291,7 @@ static void keep_finding(struct history_finding findings[NAMED_MAX + 1], size_t 
 static bool applies(struct catalog_txn *txn, const struct stage *stage,
                     const struct promotion *promotion)
 {
-    return catalog_level(txn) >= LEVEL_10 && promotion_is_release(promotion) &&
+    return !replays_below(txn, LEVEL_10) && promotion_is_release(promotion) &&
            (stage->is_forward_only || promotion->created_ms == 0 ||
             promotion->created_ms >= catalog_level_since(txn, LEVEL_10));
 }
@@ -332,7 +333,7 @@ bool history_check_foresee(struct catalog_txn *txn, const struct stage *stage,
 {
     struct history_finding finding = {.item = item};
 
-    if (catalog_level(txn) < LEVEL_10) {
+    if (replays_below(txn, LEVEL_10)) {
         return false;
     }
     precedent_find(txn, stage, item, &finding.precedent);

@@ -19,7 +19,7 @@
 #include "store/catalog/content/read_only.h"
 #include "store/catalog/content/tag_expiries.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #define DELETED_TAGS "-deleted" /* In place of a tag, which cannot begin with a dash. */
 
@@ -54,7 +54,7 @@ enum error stage_admit(struct catalog_txn *txn, const struct stage *stage,
     const char *code;
     enum error error;
 
-    if (catalog_level(txn) < LEVEL_7) {
+    if (replays_below(txn, LEVEL_7)) {
         return OK;
     }
     for (size_t i = 0; i < promotion_size(promotion); i++) {

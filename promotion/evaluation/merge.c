@@ -17,9 +17,9 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/read_only.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/manifest_commands.h"
 
 /* attachment.merge: [promotion, source, target, tag, ours, theirs, digest, size, media type,
@@ -153,7 +153,7 @@ enum error merge_admit(struct catalog_txn *txn, const struct promotion *promotio
     struct pipeline *pipeline = NULL;
     enum error error;
 
-    if (catalog_level(txn) < LEVEL_7) {
+    if (replays_below(txn, LEVEL_7)) {
         return OK;
     }
     error = policy_load(txn, promotion->pipeline, &pipeline, why);

@@ -4,7 +4,7 @@
 #include "promotion/record/promotion.h"
 #include "promotion/releases/succession.h"
 #include "promotion/releases/withdrawals.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 
 #include <stdio.h>
@@ -47,7 +47,7 @@ bool overtaken_check_fails(struct catalog_txn *txn, const struct stage *stage,
     /* A promotion that is only planned has no time yet. */
     if (promotion->created_ms == 0 ||
         stamp_age(txn, promotion->created_ms, now_ms) < OVERTAKEN_MS ||
-        !promotion_is_release(promotion) || catalog_level(txn) < LEVEL_9) {
+        !promotion_is_release(promotion) || replays_below(txn, LEVEL_9)) {
         return false;
     }
     for (size_t i = promotion->n_items; i-- > 0;) {

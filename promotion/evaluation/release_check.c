@@ -15,6 +15,7 @@
 #include "promotion/releases/rollback_rest.h"
 #include "promotion/releases/withdrawals.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 
@@ -31,7 +32,7 @@ static bool changed_since_preview(struct catalog_txn *txn, const struct promotio
                                   struct bytes repository, struct gate_outcome *out)
 {
     uint64_t preview_index = rollback->rollback.preview_index;
-    const struct environment_instant until = {.is_now = catalog_level(txn) < LEVEL_11 ||
+    const struct environment_instant until = {.is_now = replays_below(txn, LEVEL_11) ||
                                                         rollback->created_ms == 0,
                                               .time_ms = rollback->created_ms};
     struct list_change last;
@@ -79,7 +80,7 @@ static bool goes_by_name(struct catalog_txn *txn, const struct promotion_item *i
 {
     struct pipeline *pipeline = NULL;
     const struct stage *stage = repository_stage(txn, item->target, &pipeline);
-    bool is_so = stage != NULL && stage->is_forward_only && catalog_level(txn) >= LEVEL_11;
+    bool is_so = stage != NULL && stage->is_forward_only && !replays_below(txn, LEVEL_11);
 
     pipeline_release(pipeline);
     return is_so;
@@ -133,7 +134,7 @@ static bool has_undone_tag(struct catalog_txn *txn, const struct promotion *prom
 bool release_check_fails(struct catalog_txn *txn, const struct promotion *promotion,
                          struct gate_outcome *out)
 {
-    if (catalog_level(txn) < LEVEL_9 || promotion_is(promotion, KIND_SYNC)) {
+    if (replays_below(txn, LEVEL_9) || promotion_is(promotion, KIND_SYNC)) {
         return false;
     }
     for (size_t i = 0; i < promotion_size(promotion); i++) {
@@ -147,7 +148,7 @@ bool release_check_fails(struct catalog_txn *txn, const struct promotion *promot
             return true;
         }
     }
-    return promotion_is(promotion, KIND_ROLLBACK) && catalog_level(txn) < LEVEL_11 &&
+    return promotion_is(promotion, KIND_ROLLBACK) && replays_below(txn, LEVEL_11) &&
            has_turned_back(txn, promotion, out);
 }
 
@@ -176,7 +177,7 @@ bool release_check_blocks(struct catalog_txn *txn, const struct stage *stage,
 {
     struct reason why = {""};
 
-    if (catalog_level(txn) < LEVEL_11) {
+    if (replays_below(txn, LEVEL_11)) {
         return false;
     }
     if (promotion_is_release(promotion)) {

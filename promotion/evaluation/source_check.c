@@ -12,8 +12,8 @@
 #include "promotion/releases/presence.h"
 #include "promotion/releases/withdrawals.h"
 #include "store/catalog/changes.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 
@@ -63,7 +63,7 @@ bool source_check(struct catalog_txn *txn, const struct stage *stage,
     const struct stage *source;
     size_t used, reads_left = PRESENCE_READS_MAX;
 
-    if ((stage->n_also_from == 0 && catalog_level(txn) < LEVEL_9) ||
+    if ((stage->n_also_from == 0 && replays_below(txn, LEVEL_9)) ||
         promotion_is(promotion, KIND_ROLLBACK) || promotion_is(promotion, KIND_SYNC)) {
         return false;
     }

@@ -10,8 +10,8 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/result_scope.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 
 /* Applies status.put, the report of a check (promotion/record/statuses.h). */
 
@@ -60,7 +60,7 @@ static void save_status(const struct command_context *context, const struct dige
     /* A gate that no longer lists the reporter ignores the new report, so it still needs the last
      * one unless that was a success. */
     if (last.context.size > 0 && last.state != STATUS_SUCCESS &&
-        catalog_level(context->txn) >= LEVEL_9 && has_lost_trust(context->txn, &last)) {
+        !replays_below(context->txn, LEVEL_9) && has_lost_trust(context->txn, &last)) {
         status_save(context->txn, digest, &last, true);
     }
     status_save(context->txn, digest, status, false);
@@ -87,7 +87,7 @@ void apply_status_put(const struct command_context *context, struct unpacker *bo
                       struct outcome *outcome)
 {
     size_t n = unpack_array(body);
-    bool has_repository = n == 7 && catalog_level(context->txn) >= LEVEL_9;
+    bool has_repository = n == 7 && !replays_below(context->txn, LEVEL_9);
     struct status_record status = {};
     struct buffer memory = {};
     struct bytes repository;

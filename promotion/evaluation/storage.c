@@ -22,6 +22,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/newcomers.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -60,7 +61,7 @@ static struct target_rule rule_of(struct catalog_txn *txn, const struct promotio
     struct placement placement;
 
     catalog_setting(txn, item->target, &setting);
-    if (rule.has_bucket && catalog_level(txn) >= LEVEL_8) {
+    if (rule.has_bucket && !replays_below(txn, LEVEL_8)) {
         catalog_placement(txn, &placement);
         quorum = catalog_write_quorum(txn, &setting);
         rule.without_object = larger(rule.without_object, quorum);
@@ -83,7 +84,7 @@ static struct need need_of(struct catalog_txn *txn, const struct target_rule *ru
     }
     need.copies = catalog_durable_copies(txn, &need.blob);
     need.is_in_bucket = rule->has_bucket && need.blob.has_object;
-    if (need.is_in_bucket && catalog_level(txn) < LEVEL_8) {
+    if (need.is_in_bucket && replays_below(txn, LEVEL_8)) {
         need.copies += 2;
     } else if (need.is_in_bucket) {
         /* A sync moves no tag, so what the target already has may stay where it is. */
@@ -112,7 +113,7 @@ struct tally {
 static void tally_item(struct catalog_txn *txn, const struct target_rule *rule, struct tally *tally)
 {
     const struct closure *closure = &rule->item->closure;
-    bool is_verified = catalog_level(txn) >= LEVEL_8;
+    bool is_verified = !replays_below(txn, LEVEL_8);
 
     for (size_t i = 0; i < closure->n; i++) {
         struct need need = need_of(txn, rule, &closure->entries[i].digest);
@@ -225,7 +226,7 @@ json_t *storage_kept_findings(struct catalog_txn *txn, const struct promotion *p
     json_t *entries = NULL, *found;
     struct reason why;
 
-    if (catalog_level(txn) >= LEVEL_8 &&
+    if (!replays_below(txn, LEVEL_8) &&
         policy_load(txn, promotion->pipeline, &pipeline, &why) == OK) {
         const struct stage *stage = pipeline_stage(pipeline, promotion->to);
 
@@ -281,7 +282,7 @@ static bool lacks_reservation(struct catalog_txn *txn, const struct promotion *p
             bool may_leave = rule.has_bucket && need.blob.store != STORE_DISK;
             /* Cached content belongs on few nodes, and one of them may lack the room. */
             bool may_stay_short = is_short && need.blob.is_replaceable &&
-                                  catalog_level(txn) >= LEVEL_11;
+                                  !replays_below(txn, LEVEL_11);
 
             if (((may_leave || may_stay_short) &&
                  !catalog_is_reserved(txn, promotion->id, digest)) ||

@@ -20,7 +20,7 @@
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -167,7 +167,7 @@ void webhook_id(struct catalog_txn *txn, const struct promotion *promotion, cons
 
 static size_t text_max(struct catalog_txn *txn)
 {
-    return catalog_level(txn) >= LEVEL_7 ? WEBHOOK_TEXT_MAX : WEBHOOK_TEXT_BEFORE;
+    return !replays_below(txn, LEVEL_7) ? WEBHOOK_TEXT_MAX : WEBHOOK_TEXT_BEFORE;
 }
 
 struct bytes webhook_text_fit(struct catalog *catalog, struct bytes text,

@@ -9,7 +9,7 @@
 #include "promotion/record/image_walk.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 
@@ -196,13 +196,13 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
 
     for (i = 0; i < input->promotion->n_items && out->result == GATE_PASS; i++) {
         const struct promotion_item *item = &input->promotion->items[i];
-        struct annotations_walk walk = {.settings = input->gate->settings,
-                                        .item = item,
-                                        .out = out,
-                                        .asks_images = catalog_level(input->txn) >=
-                                                       IMAGE_PARTS_LEVEL,
-                                        .doubts_unreadable = catalog_level(input->txn) >= LEVEL_8,
-                                        .lacking = json_object()};
+        struct annotations_walk walk = {
+            .settings = input->gate->settings,
+            .item = item,
+            .out = out,
+            .asks_images = !replays_below(input->txn, IMAGE_PARTS_LEVEL),
+            .doubts_unreadable = !replays_below(input->txn, LEVEL_8),
+            .lacking = json_object()};
         bool is_whole = image_walk(input->txn, item->source, &item->root, visit_manifest, &walk);
 
         check_required(&walk);

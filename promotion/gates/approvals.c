@@ -24,9 +24,9 @@
 #include "store/catalog/access/robots.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name_set.h"
 #include "store/catalog/origins.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 
 #include <stdio.h>
@@ -331,7 +331,7 @@ static void describe_void(const struct gate_input *input, char *text, size_t siz
     if (last == NULL) {
         return;
     }
-    if (catalog_level(input->txn) >= LEVEL_8) {
+    if (!replays_below(input->txn, LEVEL_8)) {
         if (policy_find(input->txn, promotion->pipeline, &policy) == OK &&
             policy.time_ms > last->time_ms) {
             snprintf(change, sizeof change, "the pipeline was changed by %.*s",

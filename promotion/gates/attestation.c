@@ -13,7 +13,7 @@
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
 #include "promotion/policy/pipeline.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 
@@ -68,7 +68,7 @@ static bool is_of_type(const struct evidence_case *one, const struct evidence_fa
     const struct attestation_settings *settings = one->input->gate->settings;
     char type[EVIDENCE_PREDICATE_MAX + 1];
 
-    if (catalog_level(one->input->txn) < EVIDENCE_PATTERNS_LEVEL) {
+    if (replays_below(one->input->txn, EVIDENCE_PATTERNS_LEVEL)) {
         return bytes_equal_string(fact->predicate_type, settings->type);
     }
     snprintf(type, sizeof type, "%.*s", BYTES_ARG(fact->predicate_type));
@@ -94,7 +94,7 @@ static const struct json_condition *unmet(const struct evidence_case *one,
     }
     if (found != NULL && predicate == NULL) {
         snprintf(is, size, "%s",
-                 catalog_level(one->input->txn) >= LEVEL_11
+                 !replays_below(one->input->txn, LEVEL_11)
                      ? "not known: the predicate is an SBOM, or too large for conditions"
                      : "not known: only a summary of such statements is kept");
     }

@@ -11,8 +11,8 @@
 #include "promotion/record/promotion.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 
 #include <stdio.h>
@@ -154,7 +154,7 @@ static void refuse(const struct base_check *check, bool is_old)
     const struct base_settings *settings = check->input->gate->settings;
     /* A recompressed layer cannot be told from another one: the catalog has only the digests of
      * stored bytes, and the diff_ids of a config are the pusher's claim. */
-    bool may_be_recompressed = !is_old && catalog_level(check->input->txn) >= LEVEL_8;
+    bool may_be_recompressed = !is_old && !replays_below(check->input->txn, LEVEL_8);
     char digest[DIGEST_TEXT_MAX];
 
     digest_format(&check->item->root, digest);
@@ -205,7 +205,7 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
             image_walk(input->txn, check.item->source, &check.item->root, visit_image, &check);
 
         /* An index of attestations alone has no image to compare. */
-        if ((!is_whole || (check.n_images == 0 && catalog_level(input->txn) >= LEVEL_8)) &&
+        if ((!is_whole || (check.n_images == 0 && !replays_below(input->txn, LEVEL_8))) &&
             out->result == GATE_PASS) {
             refuse(&check, false);
         }

@@ -7,14 +7,14 @@
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
 #include "promotion/record/findings.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 #include <string.h>
 
 static void note(struct evidence_case *one, struct cause cause)
 {
-    if (cause.rank > one->cause.rank && catalog_level(one->input->txn) >= LEVEL_11) {
+    if (cause.rank > one->cause.rank && !replays_below(one->input->txn, LEVEL_11)) {
         one->cause = cause;
     }
 }

@@ -21,8 +21,8 @@
 #include "store/catalog/changes.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -494,7 +494,7 @@ static void visit_manifest(void *data, const struct image_manifest *manifest)
         return;
     }
     check_chart(walk, manifest->record->annotations);
-    if (walk->out->result != GATE_FAIL && catalog_level(walk->input->txn) >= LEVEL_9) {
+    if (walk->out->result != GATE_FAIL && !replays_below(walk->input->txn, LEVEL_9)) {
         check_subcharts(walk, manifest);
     }
 }

@@ -9,8 +9,8 @@
 #include "promotion/gates/gates.h"
 #include "promotion/record/drill_result.h"
 #include "promotion/record/promotion.h"
-#include "store/catalog/level.h"
 #include "store/catalog/members.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/sites.h"
 #include "store/catalog/stamps.h"
 
@@ -185,8 +185,8 @@ static void decide_kind(const struct gate_input *input, const char *kind, struct
     struct newest newest = find_newest(input->txn, kind, false);
     /* The drills of the former cluster count for a rollback, which cannot wait for a new one. */
     bool takes_any = promotion_is(input->promotion, KIND_ROLLBACK) &&
-                     catalog_level(input->txn) >= LEVEL_9;
-    bool is_foreign = newest.is_found && !takes_any && catalog_level(input->txn) >= LEVEL_8 &&
+                     !replays_below(input->txn, LEVEL_9);
+    bool is_foreign = newest.is_found && !takes_any && !replays_below(input->txn, LEVEL_8) &&
                       !ran_here(input->txn, &newest.record, kind);
     char age[DURATION_TEXT_MAX], limit[DURATION_TEXT_MAX];
     uint64_t age_ms;
@@ -218,7 +218,7 @@ static void decide_kind(const struct gate_input *input, const char *kind, struct
         snprintf(out->text, sizeof out->text,
                  "the last drill of kind %s (%.*s, %s ago) was not passed", kind,
                  BYTES_ARG(newest.record.id), age);
-    } else if (catalog_level(input->txn) >= LEVEL_8 && !drill_is_proven(&newest.record)) {
+    } else if (!replays_below(input->txn, LEVEL_8) && !drill_is_proven(&newest.record)) {
         gate_refuse(out, GATE_FAIL, "DRILL_UNPROVEN");
         snprintf(out->text, sizeof out->text,
                  "the last drill of kind %s (%.*s) does not prove that its fault happened: an "
@@ -270,7 +270,7 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
         }
     }
     duration_format(settings->max_age_ms, limit);
-    if (catalog_level(input->txn) >= LEVEL_8) {
+    if (!replays_below(input->txn, LEVEL_8)) {
         name_kinds(settings->kinds, limit, out);
         return;
     }

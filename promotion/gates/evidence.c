@@ -30,7 +30,7 @@
 #include "promotion/record/promotion.h"
 #include "promotion/record/signed_results.h"
 #include "store/catalog/content/holders.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 
 #include <stdarg.h>
@@ -235,7 +235,7 @@ static void visit_manifest(void *data, const struct image_manifest *manifest)
 void evidence_decide(const struct gate_input *input, const struct evidence_rule *rule,
                      evidence_check check, struct gate_outcome *out)
 {
-    bool knows_parts = catalog_level(input->txn) >= IMAGE_PARTS_LEVEL;
+    bool knows_parts = !replays_below(input->txn, IMAGE_PARTS_LEVEL);
     bool is_either = knows_parts && rule->level == EVIDENCE_OF_ROOT && !rule->is_of_root_alone;
     size_t i;
 
@@ -264,7 +264,7 @@ void evidence_decide(const struct gate_input *input, const struct evidence_rule 
 /* Is a signer its name in the pipeline? Below that level, it is its key or its subject. */
 static bool goes_by_names(const struct evidence_case *one)
 {
-    return catalog_level(one->input->txn) >= LEVEL_11;
+    return !replays_below(one->input->txn, LEVEL_11);
 }
 
 uint64_t evidence_pushed_time(const struct evidence_case *one, const struct evidence_fact *fact)
@@ -285,8 +285,8 @@ uint64_t evidence_pushed_time(const struct evidence_case *one, const struct evid
 uint64_t evidence_credible_time(const struct evidence_case *one, const struct evidence_fact *fact,
                                 uint64_t stated_ms)
 {
-    uint64_t pushed_ms = catalog_level(one->input->txn) >= LEVEL_8 ? evidence_pushed_time(one, fact)
-                                                                   : 0;
+    uint64_t pushed_ms = !replays_below(one->input->txn, LEVEL_8) ? evidence_pushed_time(one, fact)
+                                                                  : 0;
 
     return pushed_ms != 0 && pushed_ms < stated_ms ? pushed_ms : stated_ms;
 }
@@ -350,7 +350,7 @@ void evidence_ignore(struct evidence_case *one, const struct evidence_fact *fact
                fact->signer_kind == SIGNER_NONE && !one->rule->takes_unsigned ? CAUSE_UNSIGNED
                                                                               : CAUSE_UNFIT,
                &fact->evidence, why);
-    if (one->ignored.algorithm == 0 && catalog_level(one->input->txn) >= IMAGE_PARTS_LEVEL) {
+    if (one->ignored.algorithm == 0 && !replays_below(one->input->txn, IMAGE_PARTS_LEVEL)) {
         one->ignored = fact->evidence;
         one->ignored_why = why;
     }

@@ -6,7 +6,7 @@
 #include "promotion/evidence/evidence.h"
 #include "promotion/gates/evidence.h"
 #include "promotion/gates/gate_kind.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdlib.h>
 
@@ -45,7 +45,7 @@ static bool is_cut(const struct evidence_case *one, const json_t *details)
 {
     return json_is_true(json_object_get(details, "truncated")) &&
            (json_object_get(details, "filesOmitted") == NULL ||
-            catalog_level(one->input->txn) < LEVEL_11);
+            replays_below(one->input->txn, LEVEL_11));
 }
 
 json_t *fact_details(const struct evidence_case *one, const struct evidence_fact *fact)
@@ -63,7 +63,7 @@ json_t *fact_summary(const struct evidence_case *one, const struct evidence_fact
 {
     json_t *details;
 
-    if (catalog_level(one->input->txn) < EVIDENCE_REPORTS_LEVEL) {
+    if (replays_below(one->input->txn, EVIDENCE_REPORTS_LEVEL)) {
         return fact_details(one, fact);
     }
     details = parse(one->parsed, fact);

@@ -17,7 +17,7 @@
 #include "promotion/record/promotion.h"
 #include "promotion/record/signed_results.h"
 #include "store/catalog/content/rules.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 
 #include <stdio.h>
@@ -53,7 +53,7 @@ bool former_result_is_verified(const struct evidence_case *one, const struct evi
     struct finding_place place = {*one->subject, input->stage->trust, fact->evidence};
     /* A certificate may still match another identity than the one under which it has failed. */
     bool has_other_names = fact->signer_kind == SIGNER_CERTIFICATE &&
-                           catalog_level(input->txn) >= LEVEL_11;
+                           !replays_below(input->txn, LEVEL_11);
     struct evidence_fact now;
     struct unpacker in;
 

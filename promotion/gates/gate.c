@@ -7,6 +7,7 @@
 #include "promotion/gates/gates.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 /* Helpers for the outcomes of gates. */
 
@@ -19,7 +20,7 @@ constexpr int ABRIDGED_NEXT_MAX = 299;
 bool gate_has_new_texts(struct catalog_txn *txn, const struct promotion *promotion)
 {
     /* A promotion that is only planned has no time yet. */
-    return catalog_level(txn) >= GATE_TEXTS_LEVEL &&
+    return !replays_below(txn, GATE_TEXTS_LEVEL) &&
            (promotion->created_ms == 0 ||
             promotion->created_ms >= catalog_level_since(txn, GATE_TEXTS_LEVEL));
 }
@@ -32,7 +33,7 @@ const char *gate_words(struct catalog_txn *txn, const struct promotion *promotio
 
 bool gate_abridges(struct catalog_txn *txn)
 {
-    return catalog_level(txn) < LEVEL_7;
+    return replays_below(txn, LEVEL_7);
 }
 
 int gate_width(const struct gate_outcome *out, int before)

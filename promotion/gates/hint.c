@@ -9,7 +9,7 @@
 #include "promotion/record/image_walk.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 
@@ -59,7 +59,7 @@ void evidence_hint(struct evidence_case *one, const struct image_manifest *manif
     size_t used = strlen(one->out->text);
 
     if (!one->is_bare || one->is_wanted == NULL || gate_result_passes(one->out->result) ||
-        catalog_level(one->input->txn) < IMAGE_PARTS_LEVEL) {
+        replays_below(one->input->txn, IMAGE_PARTS_LEVEL)) {
         return;
     }
     if (manifest->is_root ? manifest->is_index && an_image_has_wanted(one, item, manifest->record)

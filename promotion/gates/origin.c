@@ -9,8 +9,8 @@
 #include "promotion/record/image_walk.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/level.h"
 #include "store/catalog/origins.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 

@@ -14,7 +14,7 @@
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
 #include "promotion/policy/pipeline.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -203,7 +203,7 @@ static void refuse_text(struct evidence_case *one, const json_t *details,
                         const struct wanted_text *text)
 {
     const char *is = json_member_string(details, text->key);
-    bool has_new_words = catalog_level(one->input->txn) >= LEVEL_8;
+    bool has_new_words = !replays_below(one->input->txn, LEVEL_8);
     const char *remedy = has_new_words ? remedy_for(details, text, is) : REMEDY;
 
     if (is == NULL && has_new_words) {

@@ -22,6 +22,7 @@
 #include "promotion/record/promotion.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
 #include "store/catalog/stamps.h"
@@ -41,7 +42,7 @@ static void set_database_limits(const struct gate_input *input,
                                 const struct scanner_record *scanner, struct registry_scan *out)
 {
     const struct vulnerabilities_settings *settings = input->gate->settings;
-    bool is_verified = catalog_level(input->txn) >= LEVEL_8;
+    bool is_verified = !replays_below(input->txn, LEVEL_8);
 
     out->db_max_age_ms = settings->db_max_age_ms == 0 && is_verified ? scanner->database_max_age_ms
                                                                      : settings->db_max_age_ms;
@@ -143,7 +144,7 @@ void registry_scan_find(const struct gate_input *input, const char *scanner,
         out->state = REGISTRY_NOT_COVERED;
     } else if (catalog_manifest(input->txn, repository, digest, &manifest) != OK ||
                !manifest_is_runnable(&manifest)) {
-        out->state = catalog_level(input->txn) >= LEVEL_8 &&
+        out->state = !replays_below(input->txn, LEVEL_8) &&
                              scope_may_be_image(input->txn, repository, digest)
                          ? REGISTRY_UNREADABLE
                          : REGISTRY_NO_IMAGE;
@@ -374,7 +375,7 @@ bool registry_scans_lack(struct evidence_case *one, const struct registry_tally 
         one->is_bare = true;
         evidence_fail(
             one, "SCAN_EMPTY",
-            catalog_level(one->input->txn) >= LEVEL_8
+            !replays_below(one->input->txn, LEVEL_8)
                 ? "add applies_to: [image] to the gate, so that it leaves out charts and other data"
                 : "let onMissing pass charts and other data",
             "it is no image that runs, so no scanner looks at it");

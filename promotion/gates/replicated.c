@@ -12,9 +12,9 @@
 #include "promotion/record/promotion.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/settings.h"
-#include "store/catalog/level.h"
 #include "store/catalog/member_labels.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/sites.h"
 #include "store/catalog/stamps.h"
 
@@ -307,7 +307,7 @@ static void decide_as_set(const struct gate_input *input, struct gate_outcome *o
     snprintf(out->text, sizeof out->text, "%zu of %zu digests are on fewer than %u nodes: %.19s",
              count.lacking, count.digests, (unsigned)settings->nodes, digest);
     snprintf(out->next, sizeof out->next, "%s",
-             count.cold > 0 && catalog_level(input->txn) < LEVEL_8
+             count.cold > 0 && replays_below(input->txn, LEVEL_8)
                  ? "this gate counts disks, not the bucket: give the source `--store "
                    "both` with `caisson replication`"
                  : "they are copied by themselves while that many nodes are up; see "
@@ -345,7 +345,7 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
     struct gate gate = *input->gate;
     struct gate_input fitted = *input;
 
-    if (promotion_is(input->promotion, KIND_ROLLBACK) && catalog_level(input->txn) >= LEVEL_9) {
+    if (promotion_is(input->promotion, KIND_ROLLBACK) && !replays_below(input->txn, LEVEL_9)) {
         fit_to_cluster(input->txn, &settings);
     }
     gate.settings = &settings;

@@ -16,7 +16,7 @@
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
 #include "promotion/record/image_walk.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -168,7 +168,7 @@ static bool is_sbom(const struct evidence_case *one, const struct evidence_fact 
     }
     details = fact_details(one, fact);
     /* If an SBOM was too long to store, only the type of its statement tells the format. */
-    is_one = details == NULL && catalog_level(one->input->txn) < LEVEL_8;
+    is_one = details == NULL && replays_below(one->input->txn, LEVEL_8);
     json_array_foreach(settings->formats, i, wanted)
     {
         is_one = is_one ||
@@ -207,7 +207,7 @@ static bool is_denied(const struct denied_package *denied, const char *package, 
 static void check_packages(struct evidence_case *one, const json_t *packages)
 {
     const struct sbom_settings *settings = one->input->gate->settings;
-    bool in_any_case = catalog_level(one->input->txn) >= IMAGE_PARTS_LEVEL;
+    bool in_any_case = !replays_below(one->input->txn, IMAGE_PARTS_LEVEL);
     const json_t *package;
     size_t i, k;
 
@@ -234,7 +234,7 @@ static void check_licenses(struct evidence_case *one, const json_t *licenses)
     {
         const char *name = json_string_value(denied), *package;
 
-        if (catalog_level(one->input->txn) >= IMAGE_PARTS_LEVEL) {
+        if (!replays_below(one->input->txn, IMAGE_PARTS_LEVEL)) {
             name = license_find(licenses, name);
         }
         package = name == NULL ? NULL : json_member_string(licenses, name);
@@ -270,7 +270,7 @@ static json_t *details_of(const struct evidence_case *one, const struct evidence
 {
     json_t *details = fact_details(one, fact);
 
-    if (catalog_level(one->input->txn) < LEVEL_11) {
+    if (replays_below(one->input->txn, LEVEL_11)) {
         return details;
     }
     for (size_t i = 0; i < one->findings.n_facts && details == NULL; i++) {
@@ -325,7 +325,7 @@ static void check(struct evidence_case *one)
                 check_packages(one, json_object_get(details, "packages"));
             }
             if (one->out->result == GATE_PASS && json_object_get(details, "filesOmitted") != NULL &&
-                catalog_level(one->input->txn) >= LEVEL_11) {
+                !replays_below(one->input->txn, LEVEL_11)) {
                 check_omitted(one);
             }
         }

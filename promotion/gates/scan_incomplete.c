@@ -10,7 +10,7 @@
 #include "promotion/gates/vulnerabilities.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/promotion.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -43,7 +43,7 @@ void scan_incomplete_find(const struct gate_input *input, const json_t *details,
     const struct vulnerabilities_settings *settings = input->gate->settings;
 
     *out = (struct refused_gaps){.gaps = 0};
-    if (catalog_level(input->txn) >= LEVEL_8) {
+    if (!replays_below(input->txn, LEVEL_8)) {
         out->gaps = scan_gaps_of(details, is_of_registry) & ~settings->allowed_gaps;
     }
     if (out->gaps != 0) {

@@ -21,6 +21,7 @@
 #include "promotion/record/promotion.h"
 #include "promotion/record/scan_exceptions.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/scans/scans.h"
 #include "store/catalog/stamps.h"
 
@@ -415,7 +416,7 @@ static void fail_over_limit(struct evidence_case *one, const struct judgement *j
     const struct vulnerabilities_settings *settings = one->input->gate->settings;
     /* Older versions always wrote the colon. */
     bool has_colon = *judgement->names != '\0' ||
-                     catalog_level(one->input->txn) < EVIDENCE_REPORTS_LEVEL;
+                     replays_below(one->input->txn, EVIDENCE_REPORTS_LEVEL);
 
     evidence_fail(one, "VULNERABILITY_THRESHOLD",
                   "build it with the fixes and scan that, or ignore one in the gate, with a "

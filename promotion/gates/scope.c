@@ -11,7 +11,7 @@
 #include "promotion/record/promotion.h"
 #include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <string.h>
 

@@ -16,6 +16,7 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 
@@ -292,7 +293,7 @@ static void check_root(const struct gate_input *input, struct shape_walk *walk,
 /* An index may do without: few have a type of their own. */
 static bool has_artifact_type(struct catalog_txn *txn, const struct image_manifest *manifest)
 {
-    if (catalog_level(txn) < IMAGE_PARTS_LEVEL) {
+    if (replays_below(txn, IMAGE_PARTS_LEVEL)) {
         return manifest->is_root;
     }
     return manifest->is_index ? manifest->record->artifact_type.size > 0

@@ -10,7 +10,7 @@
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/gates.h"
 #include "promotion/policy/pipeline.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 
@@ -70,7 +70,7 @@ static bool is_wanted(const struct evidence_case *one, const struct evidence_fac
     json_t *details, *said;
     const json_t *value;
     const char *name;
-    bool is_said = true, has_patterns = catalog_level(one->input->txn) >= EVIDENCE_PATTERNS_LEVEL;
+    bool is_said = true, has_patterns = !replays_below(one->input->txn, EVIDENCE_PATTERNS_LEVEL);
 
     if (!evidence_fact_matches(fact, &signatures) ||
         (settings->format != FORMAT_ANY &&

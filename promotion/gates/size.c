@@ -9,7 +9,7 @@
 #include "promotion/gates/gates.h"
 #include "promotion/record/image_walk.h"
 #include "promotion/record/promotion.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 
@@ -130,7 +130,7 @@ static void check_growth(const struct gate_input *input, const struct promotion_
         }
         /* A partial walk gives a lower bound, which makes the comparison stricter. */
         if (!image_walk(input->txn, item->target, &item->tags[i].expect, measure, &current) &&
-            catalog_level(input->txn) < LEVEL_8) {
+            replays_below(input->txn, LEVEL_8)) {
             continue;
         }
         if (size > current.image &&

@@ -19,8 +19,8 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/repository_record.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 
 #include <stdio.h>
@@ -112,7 +112,7 @@ static bool count_from_readmission(const struct gate_input *input, const struct 
     struct withdrawal withdrawal;
     char digest[DIGEST_TEXT_MAX];
 
-    if (catalog_level(input->txn) < LEVEL_9 || !comes_from_source(input->promotion)) {
+    if (replays_below(input->txn, LEVEL_9) || !comes_from_source(input->promotion)) {
         return true;
     }
     withdrawal = withdrawal_find(input->txn, repository, &item->root);

@@ -10,7 +10,7 @@
 #include "promotion/gates/gates.h"
 #include "promotion/record/findings.h"
 #include "store/catalog/content/holders.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 
 #include <stdio.h>
@@ -64,7 +64,7 @@ void stale_root_check(struct evidence_case *one)
     bool is_named = one->is_lacking && refusal_is_of_stale_root(one->cause.why);
     char digest[DIGEST_TEXT_MAX];
 
-    if (one->findings.n_refusals == 0 || catalog_level(one->input->txn) < LEVEL_11) {
+    if (one->findings.n_refusals == 0 || replays_below(one->input->txn, LEVEL_11)) {
         return;
     }
     if (is_named) {

@@ -22,7 +22,7 @@
 #include "store/catalog/access/users.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/result_scope.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 
 #include <stdio.h>
@@ -138,8 +138,7 @@ static bool was_trusted(const struct gate_input *input, const struct status_reco
 /* Without logins, everyone reports as "anonymous", which has no account. */
 static bool has_reporter(struct catalog_txn *txn, const struct status_record *status)
 {
-    return catalog_level(txn) < LEVEL_4 ||
-           bytes_equal_string(status->reporter, SUBJECT_ANONYMOUS) ||
+    return replays_below(txn, LEVEL_4) || bytes_equal_string(status->reporter, SUBJECT_ANONYMOUS) ||
            catalog_account_persists(txn, status->reporter, status->time_ms);
 }
 
@@ -154,7 +153,7 @@ static bool counts(const struct gate_input *input, const struct wanted_context *
         result_reach(input->txn, &status->scope, input->promotion->pipeline) == RESULT_FOREIGN) {
         return false;
     }
-    if (status->state != STATUS_SUCCESS && catalog_level(input->txn) >= LEVEL_9) {
+    if (status->state != STATUS_SUCCESS && !replays_below(input->txn, LEVEL_9)) {
         return is_trusted || was_trusted(input, status);
     }
     return is_trusted && has_reporter(input->txn, status);
@@ -190,7 +189,7 @@ static bool outweighs(struct catalog_txn *txn, const struct status_record *a,
                       const struct status_record *b)
 {
     if ((a->state == STATUS_SUCCESS) != (b->state == STATUS_SUCCESS) &&
-        catalog_level(txn) >= LEVEL_9) {
+        !replays_below(txn, LEVEL_9)) {
         return b->state == STATUS_SUCCESS;
     }
     return a->time_ms >= b->time_ms;
@@ -226,7 +225,7 @@ static void decide_context(const struct gate_input *input, const struct promotio
 {
     struct report report = find_report(input, &item->root, wanted);
     /* A report without a repository would count for all pipelines. */
-    struct bytes repository = catalog_level(input->txn) >= LEVEL_9 ? item->source : BYTES_NONE;
+    struct bytes repository = !replays_below(input->txn, LEVEL_9) ? item->source : BYTES_NONE;
     const char *first = json_is_string(wanted->reporters)
                             ? json_string_value(wanted->reporters)
                             : json_string_value(json_array_get(wanted->reporters, 0));
@@ -368,7 +367,7 @@ void status_keep_checks(struct catalog_txn *txn, const struct stage *stage,
 {
     struct keeping keeping = {.input = {.txn = txn, .promotion = promotion, .now_ms = now_ms}};
 
-    for (size_t i = 0; i < stage->n_gates && catalog_level(txn) >= LEVEL_9; i++) {
+    for (size_t i = 0; i < stage->n_gates && !replays_below(txn, LEVEL_9); i++) {
         if (gate_applies(stage, &stage->gates[i], promotion)) {
             keep_gate(&keeping, &stage->gates[i]);
         }

@@ -11,7 +11,7 @@
 #include "promotion/record/promotion.h"
 #include "promotion/releases/releases.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 
@@ -67,8 +67,8 @@ static size_t read_tag(const struct gate_input *input, struct bytes tag, struct 
     if (!tag_version(input->txn, (enum version_scheme)settings->scheme, tag, out)) {
         return 0;
     }
-    return out->n == 1 && !version_parse(tag, &clear) && catalog_level(input->txn) >= LEVEL_7 ? 1
-                                                                                              : 2;
+    return out->n == 1 && !version_parse(tag, &clear) && !replays_below(input->txn, LEVEL_7) ? 1
+                                                                                             : 2;
 }
 
 /* A missing number is 0, as in version_compare(). */
@@ -112,7 +112,7 @@ static void decide_repeated(const struct gate_input *input, const struct promoti
     enum release_state state;
     struct releases releases;
 
-    if (catalog_level(input->txn) < LEVEL_10 || promotion_is(input->promotion, KIND_ROLLBACK)) {
+    if (replays_below(input->txn, LEVEL_10) || promotion_is(input->promotion, KIND_ROLLBACK)) {
         return;
     }
     releases_open(input->txn, input->stage, item->target, &ENVIRONMENT_NOW, &releases);
@@ -154,7 +154,7 @@ static bool is_short_tag(const struct gate_input *input, const struct promotion_
 {
     struct version other;
 
-    for (size_t i = 0; i < item->n_tags && catalog_level(input->txn) >= LEVEL_9; i++) {
+    for (size_t i = 0; i < item->n_tags && !replays_below(input->txn, LEVEL_9); i++) {
         if (read_tag(input, item->tags[i].name, &other) > 0 &&
             version_abbreviates(version, &other)) {
             return true;

@@ -20,7 +20,7 @@
 #include "promotion/record/finding_records.h"
 #include "promotion/record/findings.h"
 #include "promotion/record/promotion.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -232,7 +232,7 @@ static void list_load(const struct evidence_case *one, const json_t *signers,
             continue;
         }
         add_statements(out, document, "statements");
-        if (catalog_level(input->txn) >= LEVEL_11) {
+        if (!replays_below(input->txn, LEVEL_11)) {
             add_statements(out, document, "inModules");
         }
         if (why != NULL && json_is_true(json_object_get(document, "attached"))) {
@@ -241,7 +241,7 @@ static void list_load(const struct evidence_case *one, const json_t *signers,
                      gate_width(one->out, 100), why);
         }
     }
-    if (catalog_level(input->txn) >= LEVEL_11) {
+    if (!replays_below(input->txn, LEVEL_11)) {
         note_csaf(&search);
     }
     json_decref(search.documents);
@@ -269,8 +269,8 @@ void vex_load(struct vex *vex, const struct evidence_case *one, const json_t *si
         list_load(one, signers, one->subject, &one->findings, &vex->of_image);
     }
     vex->platform = one->platform;
-    vex->knows_spellings = catalog_level(one->input->txn) >= LEVEL_7;
-    vex->has_modules = catalog_level(one->input->txn) >= LEVEL_11;
+    vex->knows_spellings = !replays_below(one->input->txn, LEVEL_7);
+    vex->has_modules = !replays_below(one->input->txn, LEVEL_11);
     vex->is_of_index = one->is_index || !is_root;
     vex->n_steps = 0;
 }

@@ -26,7 +26,7 @@
 #include "promotion/record/findings.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -46,7 +46,7 @@
 
 static bool is_current(const struct evidence_case *one)
 {
-    return catalog_level(one->input->txn) >= EVIDENCE_REPORTS_LEVEL;
+    return !replays_below(one->input->txn, EVIDENCE_REPORTS_LEVEL);
 }
 
 static bool is_scan(const struct evidence_case *one, const struct evidence_fact *fact)
@@ -382,7 +382,7 @@ static void fail_lacking(struct evidence_case *one, const struct registry_tally 
 static bool is_held_by_scanner(const struct evidence_case *one,
                                const struct registry_tally *registry)
 {
-    return catalog_level(one->input->txn) >= LEVEL_8 && one->rule->level == EVIDENCE_OF_ROOT &&
+    return !replays_below(one->input->txn, LEVEL_8) && one->rule->level == EVIDENCE_OF_ROOT &&
            !digest_equal(one->subject, &one->item->root) &&
            (registry->n_awaited > 0 || registry->refused.gaps != 0);
 }
@@ -398,7 +398,7 @@ static void check(struct evidence_case *one)
     if (!load_vex(one)) {
         return;
     }
-    one->is_never_excused = settings->n_registry > 0 && catalog_level(one->input->txn) >= LEVEL_8 &&
+    one->is_never_excused = settings->n_registry > 0 && !replays_below(one->input->txn, LEVEL_8) &&
                             scope_may_be_image(one->input->txn, one->item->source, one->subject);
     find_instead(one, &instead);
     evidence_keep_newest(one, is_report, is_current(one) ? scanner_and_signer_of : scanner_of);
@@ -427,7 +427,7 @@ static void check(struct evidence_case *one)
         snprintf(one->out->text, sizeof one->out->text, "%s: nothing over the limits, by %zu %s",
                  one->name, n,
                  gate_words(one->input->txn, one->input->promotion, n, "report", "reports"));
-        if (catalog_level(one->input->txn) >= LEVEL_8) {
+        if (!replays_below(one->input->txn, LEVEL_8)) {
             registry_scans_add_note(one, &registry);
         }
     }
@@ -440,7 +440,7 @@ static void decide(const struct gate_input *input, struct gate_outcome *out)
     struct vex vex = {.item = NULL};
     struct asked asked = {*input, &root, &vex};
 
-    asked.input.scans = catalog_level(input->txn) >= LEVEL_8 ? json_array() : NULL;
+    asked.input.scans = !replays_below(input->txn, LEVEL_8) ? json_array() : NULL;
     evidence_decide(&asked.input, &settings->rule, check, out);
     scan_evidence_sum_up(asked.input.scans, out);
     if (input->scans != NULL) {

@@ -13,7 +13,7 @@
 #include "promotion/gates/gate_kind.h"
 #include "promotion/gates/vulnerabilities.h"
 #include "promotion/policy/pipeline.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -6,8 +6,8 @@
 #include "store/catalog/cached/cached.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
@@ -116,7 +116,7 @@ static void note_history(struct comparison *comparison, struct bytes cluster)
 {
     struct digest hash;
 
-    if (cluster.size == 0 || catalog_level(comparison->txn) < LEVEL_9) {
+    if (cluster.size == 0 || replays_below(comparison->txn, LEVEL_9)) {
         return;
     }
     digest_of(DIGEST_SHA256, cluster, &hash);

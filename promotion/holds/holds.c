@@ -16,7 +16,7 @@
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/platforms.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
@@ -126,7 +126,7 @@ static bool is_rollback_of_team(struct catalog_txn *txn, const struct promotion 
 {
     struct user_record user;
 
-    return catalog_level(txn) >= LEVEL_9 && catalog_user(txn, rollback->requester, &user) == OK &&
+    return !replays_below(txn, LEVEL_9) && catalog_user(txn, rollback->requester, &user) == OK &&
            !subject_rights(txn, rollback->requester, BYTES_NONE).is_administrator;
 }
 
@@ -231,7 +231,7 @@ void apply_hold_put(const struct command_context *context, struct unpacker *body
 {
     struct hold hold = {};
     size_t n = unpack_array(body);
-    bool has_flag = n == 10 && catalog_level(context->txn) >= LEVEL_9;
+    bool has_flag = n == 10 && !replays_below(context->txn, LEVEL_9);
     struct bytes before;
 
     hold.id = unpack_string(body, PROMOTION_ID_SIZE);

@@ -18,7 +18,7 @@
 #include "promotion/record/refusal.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 
 #include <stdio.h>
@@ -72,7 +72,7 @@ void override_decide(struct catalog_txn *txn, const struct stage *stage, const s
     char by[GATE_NEXT_SIZE] = "", said[sizeof out->text];
     struct bytes people[OVERRIDES_MAX];
     size_t room = gate_room(out, 160, sizeof by), used = 0, n = 0, i;
-    bool has_outsider = catalog_level(txn) < LEVEL_9; /* Earlier levels need none. */
+    bool has_outsider = replays_below(txn, LEVEL_9); /* Earlier levels need none. */
 
     if (gate_result_passes(out->result) || gate->is_mandatory || stage->override.min == 0) {
         return;
@@ -298,7 +298,7 @@ static bool replaces(struct catalog_txn *txn, const struct override *later,
     return bytes_equal(earlier->actor, later->actor) &&
            digest_equal(&earlier->plan_hash, &later->plan_hash) &&
            is_exemption(earlier) == is_exemption(later) &&
-           (is_exemption(later) || catalog_level(txn) < LEVEL_9 ||
+           (is_exemption(later) || replays_below(txn, LEVEL_9) ||
             names_all_gates(later->gates, earlier->gates));
 }
 
@@ -416,7 +416,7 @@ void apply_promotion_override(const struct command_context *context, struct unpa
         (!request.is_for_freezes && (n != 5 || override->gates.size == 0))) {
         (void)outcome_fail(outcome, ERROR_INVALID,
                            "an override requires a list of gates and a reason");
-    } else if (request.is_for_freezes && catalog_level(context->txn) < LEVEL_8) {
+    } else if (request.is_for_freezes && replays_below(context->txn, LEVEL_8)) {
         (void)outcome_fail(outcome, ERROR_INVALID,
                            "an exemption from a freeze requires a newer version on all nodes: "
                            "upgrade them first");

@@ -16,8 +16,8 @@
 #include "promotion/releases/withdrawals.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -101,9 +101,9 @@ bool automatic_is_withdrawn(struct catalog_txn *txn, const struct stage *stage,
                             const struct promotion_item *item, struct reason *why)
 {
     const struct bytes repositories[] = {item->source, item->target};
-    bool goes_by_name = stage->is_forward_only && catalog_level(txn) >= LEVEL_11;
+    bool goes_by_name = stage->is_forward_only && !replays_below(txn, LEVEL_11);
 
-    for (size_t i = 0; i < 2 && catalog_level(txn) >= LEVEL_9; i++) {
+    for (size_t i = 0; i < 2 && !replays_below(txn, LEVEL_9); i++) {
         const struct withdrawal withdrawal = withdrawal_find(txn, repositories[i], &item->root);
 
         if (withdrawal_is_in_force(&withdrawal) &&
@@ -183,7 +183,7 @@ static void sift_request(const struct arrival *arrival, struct promotion_request
 {
     const struct promotion_request *request = arrival->request;
     bool is_sifted = request->kind == KIND_AUTOMATIC &&
-                     catalog_level(arrival->context->txn) >= LEVEL_11;
+                     !replays_below(arrival->context->txn, LEVEL_11);
 
     *out = *request;
     out->items = memory_alloc_array(request->n_items, sizeof *out->items);
@@ -200,7 +200,7 @@ static bool leave_out_withdrawn(const struct arrival *arrival)
     const struct promotion_request *request = arrival->request;
     struct reason why;
 
-    if (catalog_level(arrival->context->txn) >= LEVEL_11) {
+    if (!replays_below(arrival->context->txn, LEVEL_11)) {
         return false;
     }
     for (size_t i = 0; i < request->n_items; i++) {
@@ -384,7 +384,7 @@ static enum error open_or_join(const struct arrival *arrival, struct reason *why
 {
     const struct promotion_request *request = arrival->request;
     bool is_grouped = request->kind == KIND_AUTOMATIC &&
-                      catalog_level(arrival->context->txn) >= LEVEL_9;
+                      !replays_below(arrival->context->txn, LEVEL_9);
 
     for (size_t i = 0; i < request->n_items && is_grouped; i++) {
         is_grouped = read_wanted(arrival, &request->items[i], &arrival->wanted[i]);

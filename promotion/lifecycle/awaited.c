@@ -17,6 +17,7 @@
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 /* TABLE_AWAITED: id of an open promotion -> the hash of the plan that was last announced, as text.
@@ -28,7 +29,7 @@ bool awaited_is_due(struct catalog_txn *txn, const struct promotion *promotion,
     char plan[DIGEST_TEXT_MAX];
     struct bytes announced;
 
-    if (evaluation->result != EVALUATION_APPROVAL || catalog_level(txn) < LEVEL_7) {
+    if (evaluation->result != EVALUATION_APPROVAL || replays_below(txn, LEVEL_7)) {
         return false;
     }
     /* An upgrade is no news about a promotion, and there is no webhook yet to hear any. */

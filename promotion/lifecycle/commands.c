@@ -8,7 +8,7 @@
 #include "promotion/plans/plan.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 void promotion_id_make(uint64_t wall_ms, char id[PROMOTION_ID_SIZE + 1])
 {

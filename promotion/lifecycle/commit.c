@@ -32,7 +32,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/read_only.h"
 #include "store/catalog/content/wanted_copies.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -84,7 +84,7 @@ static void settle_automatic(const struct command_context *context, const struct
                              const struct promotion *promotion, struct displacement *displacement)
 {
     displacement_apply(context, pipeline, promotion, displacement);
-    if (promotion_is(promotion, KIND_AUTOMATIC) && catalog_level(context->txn) < LEVEL_9) {
+    if (promotion_is(promotion, KIND_AUTOMATIC) && replays_below(context->txn, LEVEL_9)) {
         supersede_older_at_level_8(context, promotion);
     }
     if (promotion_is(promotion, KIND_ROLLBACK) &&
@@ -101,7 +101,7 @@ static enum error enter(const struct command_context *context, const struct pipe
     enum error error;
 
     /* Before anything changes, so that the gates see what they have just decided on. */
-    if (catalog_level(context->txn) >= LEVEL_8) {
+    if (!replays_below(context->txn, LEVEL_8)) {
         scans = scan_evidence_of(context->txn, stage, promotion, context->now_ms);
     }
     error = stage_enter(context, stage, promotion, why);
@@ -357,7 +357,7 @@ void apply_promotion_commit(const struct command_context *context, struct unpack
     struct promotion promotion;
     struct bytes id, note_code = BYTES_NONE, note_text = BYTES_NONE;
     struct digest checked = {};
-    size_t n = unpack_array(body), most = catalog_level(context->txn) < LEVEL_8 ? 1 : 3;
+    size_t n = unpack_array(body), most = replays_below(context->txn, LEVEL_8) ? 1 : 3;
 
     id = unpack_string(body, PROMOTION_ID_SIZE);
     if (n == 2) {

@@ -25,8 +25,8 @@
 #include "promotion/views/view.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -395,7 +395,7 @@ static enum error create_all(const struct command_context *context, const struct
     enum error error = OK;
 
     if (creation->request.kind == KIND_AUTOMATIC && creation->stages.n == 1 &&
-        catalog_level(context->txn) >= LEVEL_9) {
+        !replays_below(context->txn, LEVEL_9)) {
         error = automatic_open(context, pipeline, &creation->request, &opening, why);
         memcpy(out->ids, opening.result, sizeof opening.result);
         return error;
@@ -407,7 +407,7 @@ static enum error create_all(const struct command_context *context, const struct
         !bytes_equal_string(creation->ids, out->ids)) {
         link_open(context->txn, out);
     }
-    if (catalog_level(context->txn) < LEVEL_10) {
+    if (replays_below(context->txn, LEVEL_10)) {
         out->ids[PROMOTION_ID_SIZE] = out->repetitions[0] = '\0';
     }
     return error;
@@ -444,7 +444,7 @@ static enum error check_request(const struct command_context *context,
 {
     struct promotion_request checked = *request;
 
-    if (request->kind == KIND_AUTOMATIC && catalog_level(context->txn) >= LEVEL_5 &&
+    if (request->kind == KIND_AUTOMATIC && !replays_below(context->txn, LEVEL_5) &&
         bytes_starts_with(context->actor, BYTES_LITERAL("remote/"))) {
         checked.kind = KIND_PROMOTE;
     }

@@ -13,7 +13,7 @@
 #include "promotion/record/rejections.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 /* People's decisions about an open promotion. An approval leaves it open: the gates decide whether
  * there are enough. One rejection or a cancellation ends it. Users without the right to decide are
@@ -125,7 +125,7 @@ static void accept(const struct decision *decision, const struct stage *stage)
     const struct command_context *context = decision->context;
     const struct promotion *promotion = decision->promotion;
     const struct approval *earlier = find_earlier(decision);
-    bool knows_repeats = catalog_level(context->txn) >= LEVEL_10;
+    bool knows_repeats = !replays_below(context->txn, LEVEL_10);
     bool is_repeat =
         knows_repeats && earlier != NULL && decision->is_approval &&
         bytes_equal(earlier->comment, decision->comment) &&
@@ -184,7 +184,7 @@ static void decide(const struct decision *decision)
 static bool load_ended(const struct command_context *context, struct bytes id,
                        enum promotion_state state, struct promotion *out)
 {
-    if (catalog_level(context->txn) < LEVEL_10 || promotion_load(context->txn, id, out) != OK) {
+    if (replays_below(context->txn, LEVEL_10) || promotion_load(context->txn, id, out) != OK) {
         return false;
     }
     if (out->state == state) {

@@ -12,7 +12,7 @@
 #include "promotion/releases/stage_channel.h"
 #include "promotion/releases/succession.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -184,7 +184,7 @@ void displacement_find(const struct command_context *context, const struct pipel
     struct bytes id;
 
     *out = (struct displacement){.n = 0};
-    if (catalog_level(context->txn) < LEVEL_9 || promotion_is(promotion, KIND_SYNC) ||
+    if (replays_below(context->txn, LEVEL_9) || promotion_is(promotion, KIND_SYNC) ||
         !(is_automatic || stage_keeps_order(stage) ||
           (stage->is_automatic && promotion_is(promotion, KIND_PROMOTE)))) {
         return;

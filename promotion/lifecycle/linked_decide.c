@@ -8,7 +8,7 @@
 #include "promotion/record/apply.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 /* promotion.decide-linked: [verb, comment, [[id, plan hash or nil], ...]]. Its result is a list of
  * strings, each of which is an encoded promotion_result. */
@@ -59,7 +59,7 @@ static bool are_linked(const struct command_context *context,
     bool is_valid = true;
 
     /* The first promotion of a repeated decision may have ended. Its own command judges that. */
-    if ((catalog_level(context->txn) < LEVEL_10 ||
+    if ((replays_below(context->txn, LEVEL_10) ||
          promotion_load(context->txn, decision->ids[0], &first) != OK) &&
         !apply_load_open(context, decision->ids[0], &first, outcome)) {
         return false;

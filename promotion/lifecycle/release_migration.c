@@ -10,6 +10,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 /* releases.migrate: the amount of work. In TABLE_META, RELEASES_MIGRATION_KEY has the key of

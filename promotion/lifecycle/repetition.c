@@ -10,7 +10,7 @@
 #include "promotion/record/item_tags.h"
 #include "promotion/releases/releases.h"
 #include "store/catalog/content/leases.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/untagged_lifetime.h"
 
 #include <stdio.h>
@@ -119,7 +119,7 @@ bool repetition_find_open(struct catalog_txn *txn, const struct pipeline *pipeli
     struct lease lease;
     bool is_found = false;
 
-    if (catalog_level(txn) < LEVEL_10) {
+    if (replays_below(txn, LEVEL_10)) {
         return false;
     }
     LEASE_FOR_EACH (lease, txn, request->items[0].source, &request->items[0].root, 0) {
@@ -264,7 +264,7 @@ bool repetition_find_achieved(struct catalog_txn *txn, const struct pipeline *pi
     const struct stage *stage = pipeline_stage(pipeline, request->to);
     struct promotion last = {};
     /* A new release ends at its first tag. */
-    bool is_achieved = catalog_level(txn) >= LEVEL_10 && promotion_is(request, KIND_PROMOTE) &&
+    bool is_achieved = !replays_below(txn, LEVEL_10) && promotion_is(request, KIND_PROMOTE) &&
                        are_tags_set(txn, request) && plan_brings_nothing(txn, request) &&
                        are_images_sound(txn, stage, request, now_ms);
 

@@ -12,7 +12,7 @@
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 /* Writes the commit ID of the item's image if that is a current release, and the item has none. */
 static void find_commit_tag(struct catalog_txn *txn, const struct stage *stage,
@@ -37,7 +37,7 @@ bool replan_repeat_version(struct catalog_txn *txn, const struct stage *stage,
     const char *code;
 
     releases_version_after(txn, stage, item, name);
-    if (name[0] == '\0' && stage->is_forward_only && catalog_level(txn) >= LEVEL_11) {
+    if (name[0] == '\0' && stage->is_forward_only && !replays_below(txn, LEVEL_11)) {
         find_commit_tag(txn, stage, item, name);
     }
     tag.name = bytes_of_string(name);

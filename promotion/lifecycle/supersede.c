@@ -13,7 +13,7 @@
 #include "promotion/releases/succession.h"
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -354,7 +354,7 @@ enum error stage_supersede(const struct command_context *context, const struct s
     }
     if (!promotion_is(promotion, KIND_AUTOMATIC)) {
         error = follow_manual_rule(context, stage, promotion, &candidates, why);
-    } else if (catalog_level(context->txn) >= LEVEL_9) {
+    } else if (!replays_below(context->txn, LEVEL_9)) {
         error = follow_automatic_rule(context, stage, promotion, &candidates, why);
     } else {
         error = follow_level_8_rule(context, stage, promotion, &candidates, why);

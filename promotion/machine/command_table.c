@@ -10,7 +10,7 @@
 #include "promotion/record/apply.h"
 #include "promotion/scans/scan_record.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 const struct command_row promotion_commands[] = {
     {COMMAND_PIPELINE_PUT, "pipeline.put", apply_pipeline_put, .body_level = gate_kinds_level},

@@ -17,6 +17,7 @@
 #include "promotion/policy/stage_tags.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 

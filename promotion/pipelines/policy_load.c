@@ -16,6 +16,7 @@
 #include "store/catalog/content/rules.h"
 #include "store/catalog/level.h"
 #include "store/catalog/matching.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stage_rules.h"
 
 /* A parsed document takes about this many times the size of its text. */
@@ -185,7 +186,7 @@ static enum error check_scan_gates(struct catalog_txn *txn, const struct pipelin
     struct pipeline *in_force = NULL;
     enum error error;
 
-    if (catalog_level(txn) < LEVEL_8) {
+    if (replays_below(txn, LEVEL_8)) {
         return OK;
     }
     if (policy_load(txn, bytes_of_string(pipeline->name), &in_force, NULL) != OK) {

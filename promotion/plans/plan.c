@@ -19,9 +19,9 @@
 #include "store/catalog/content/index_parts.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stage_rules.h"
 #include "store/catalog/virtuals/virtuals.h"
 
@@ -168,7 +168,7 @@ static enum error check_item_tags(const struct promotion *promotion, size_t numb
 static enum error check_duplicates(struct catalog_txn *txn, const struct promotion *promotion,
                                    struct reason *why)
 {
-    bool may_repeat = promotion_is(promotion, KIND_ROLLBACK) && catalog_level(txn) >= LEVEL_7;
+    bool may_repeat = promotion_is(promotion, KIND_ROLLBACK) && !replays_below(txn, LEVEL_7);
     enum error error = OK;
     size_t i;
 
@@ -252,7 +252,7 @@ static enum error close_plan(struct catalog_txn *txn, const struct stage *stage,
             return error;
         }
         if (visits > CLOSURE_VISITS_MAX &&
-            (catalog_level(txn) >= LEVEL_11 || !catalog_txn_applies(txn))) {
+            (!replays_below(txn, LEVEL_11) || !catalog_txn_applies(txn))) {
             return fail(why, ERROR_TOO_LARGE,
                         "gates would have to check more than %d manifests of these images: split "
                         "the promotion",

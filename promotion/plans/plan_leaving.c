@@ -10,7 +10,7 @@
 #include "promotion/releases/rollback_rest.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 static bool is_part(struct catalog_txn *txn, struct bytes repository,
                     const struct manifest_record *manifest, const struct digest *digest)
@@ -66,7 +66,7 @@ enum error plan_leaving_resolve(struct catalog_txn *txn, const struct pipeline *
 
     /* Only a dry run gets here below that level. */
     if ((request->n_leaving > 0 || rollback_has_terms(&request->rollback)) &&
-        catalog_level(txn) < LEVEL_9) {
+        replays_below(txn, LEVEL_9)) {
         return fail(why, ERROR_UNSUPPORTED,
                     "withdrawing releases requires version 0.9 on every node: finish the upgrade");
     }
@@ -125,7 +125,7 @@ static enum error check_release_stays(struct catalog_txn *txn, const struct stag
     releases_open(txn, stage, repository, &ENVIRONMENT_NOW, &releases);
     had_one = releases.list.n > 0;
     /* Without the release, the advice could undo an earlier rollback instead. */
-    if (had_one && catalog_level(txn) >= LEVEL_11) {
+    if (had_one && !replays_below(txn, LEVEL_11)) {
         digest_format(&release_list_leader(&releases.list)->digest, digest);
     }
     (void)releases_advance(&releases, promotion, 0);

@@ -4,7 +4,7 @@
 #include "promotion/record/promotion.h"
 #include "promotion/releases/releases.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 /* then: the rollback's revision. Without one, any earlier time counts. */
 static bool has_named(struct catalog_txn *txn, const struct promotion_item *item, struct bytes tag,
@@ -51,7 +51,7 @@ static enum error check_item(struct catalog_txn *txn, const struct stage *stage,
                     "caisson env",
                     digest, BYTES_ARG(item->target));
     }
-    if (catalog_level(txn) < LEVEL_11) {
+    if (replays_below(txn, LEVEL_11)) {
         return OK;
     }
     for (size_t i = 0; i < item->n_tags; i++) {

@@ -5,8 +5,8 @@
 #include "base/text/document.h"
 #include "store/catalog/access/groups.h"
 #include "store/catalog/access/users.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name_set.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -9,7 +9,7 @@
 #include "base/text/duration.h"
 #include "base/text/field_name.h"
 #include "promotion/evidence/trust_verify.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 #include <stdlib.h>

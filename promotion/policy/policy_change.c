@@ -13,7 +13,7 @@
 #include "store/catalog/access/users.h"
 #include "store/catalog/command.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
@@ -96,7 +96,7 @@ enum error policy_change_find(struct catalog_txn *txn, struct bytes name, uint64
 unsigned policy_change_count(struct catalog_txn *txn, const struct policy_change *change,
                              const struct people_rule *rule)
 {
-    bool asks_accounts = catalog_level(txn) >= ACCOUNT_LEVEL;
+    bool asks_accounts = !replays_below(txn, ACCOUNT_LEVEL);
     struct bytes people[CHANGE_PEOPLE_MAX];
     size_t n = 0, i;
 
@@ -143,7 +143,7 @@ bool policy_change_agree(const struct command_context *context, struct policy_ch
 void policy_change_put(struct catalog_txn *txn, const struct table_key *key,
                        const struct policy_change *change)
 {
-    bool has_times = catalog_level(txn) >= ACCOUNT_LEVEL;
+    bool has_times = !replays_below(txn, ACCOUNT_LEVEL);
     bool has_rights = has_times && change->rights.size > 0;
     struct buffer value;
     size_t i;

@@ -5,7 +5,7 @@
 #include "base/text/name.h"
 #include "promotion/policy/people.h"
 #include "promotion/policy/pipeline.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 

@@ -14,8 +14,8 @@
 #include "promotion/record/promotion.h"
 #include "store/catalog/content/index_parts.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 
@@ -171,7 +171,7 @@ bool stage_keeps_order(const struct stage *stage)
 bool tag_version(struct catalog_txn *txn, enum version_scheme scheme, struct bytes tag,
                  struct version *out)
 {
-    return (bytes_find(tag, '_') < 0 || catalog_level(txn) >= LEVEL_3) &&
+    return (bytes_find(tag, '_') < 0 || !replays_below(txn, LEVEL_3)) &&
            version_parse_as(scheme, tag, out);
 }
 
@@ -188,7 +188,7 @@ static bool is_version(struct catalog_txn *txn, const struct stage *stage, struc
     if (strcmp(stage->version, "numbers") == 0) {
         return tag_version(txn, VERSION_NUMBERS, tag, &version);
     }
-    if (strcmp(stage->version, "any") == 0 && catalog_level(txn) >= LEVEL_7) {
+    if (strcmp(stage->version, "any") == 0 && !replays_below(txn, LEVEL_7)) {
         return version_parse(tag, &version);
     }
     return pattern_match(stage->version, tag);
@@ -221,7 +221,7 @@ static bool names_part(struct catalog_txn *txn, const struct promotion_item *ite
 {
     struct tag_record record;
 
-    return catalog_level(txn) >= LEVEL_8 && catalog_tag(txn, item->target, tag, &record) == OK &&
+    return !replays_below(txn, LEVEL_8) && catalog_tag(txn, item->target, tag, &record) == OK &&
            index_lists(txn, item->source, &item->root, &record.digest);
 }
 
@@ -318,7 +318,7 @@ static bool is_short_tag(struct catalog_txn *txn, const struct stage *stage,
     bool is_beside = false;
     struct digest deleted;
 
-    if (stage->version == NULL || catalog_level(txn) < LEVEL_10 ||
+    if (stage->version == NULL || replays_below(txn, LEVEL_10) ||
         !version_parse(name, &tag.version) || !version_is_release(&tag.version)) {
         return false;
     }

@@ -15,8 +15,8 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/replay.h"
 
 /* stage.receipt has two bodies: [[image, ...]] settles, and
  * [image, subject, piece, piece, piece, media type, artifact type, annotations, references] stores.
@@ -181,7 +181,7 @@ void apply_stage_receipt(const struct command_context *context, struct unpacker 
     if (n == SETTLE_FIELDS) {
         apply_settle(context, body, outcome);
     } else if (n == STORE_FIELDS ||
-               (n == STORE_FIELDS + 1 && catalog_level(context->txn) >= LEVEL_9)) {
+               (n == STORE_FIELDS + 1 && !replays_below(context->txn, LEVEL_9))) {
         apply_store(context, body, n > STORE_FIELDS, outcome);
     } else {
         (void)outcome_fail(outcome, ERROR_INVALID, "stage.receipt: malformed command");

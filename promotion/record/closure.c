@@ -16,8 +16,8 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/walk_budget.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -109,7 +109,7 @@ static bool enqueue(struct search *search, size_t entry)
 
     if (search->depth > IMAGE_DEPTH_MAX) {
         search_fail(search, ERROR_TOO_LARGE, &search->closure->entries[entry].digest,
-                    catalog_level(search->txn) < LEVEL_8
+                    replays_below(search->txn, LEVEL_8)
                         ? "is more than 8 steps away from the image that would move"
                         : "is nested too deeply: the limit is 8 levels of indexes and attachments");
         return false;
@@ -314,7 +314,7 @@ enum error closure_find(struct catalog_txn *txn, struct bytes repository, const 
         search_fail(&search, ERROR_MANIFEST_UNKNOWN, root, "is not there");
         return search.error;
     }
-    search.is_before = catalog_level(txn) < LEVEL_7;
+    search.is_before = replays_below(txn, LEVEL_7);
     (void)add_digest(&search, root, CLOSURE_MANIFEST, record.size);
     for (i = 0; i < search.n_queued && search.error == OK; i++) {
         struct queued queued = search.queue[i];

@@ -11,7 +11,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
@@ -86,7 +86,7 @@ uint64_t finding_newest_verifier(struct catalog_txn *txn)
 {
     uint64_t used = number_get(txn, TABLE_EVIDENCE, verifier_key);
 
-    return catalog_level(txn) >= LEVEL_11 && used < LEVEL_11_VERIFIER ? LEVEL_11_VERIFIER : used;
+    return !replays_below(txn, LEVEL_11) && used < LEVEL_11_VERIFIER ? LEVEL_11_VERIFIER : used;
 }
 
 static bool is_over(struct catalog_txn *txn, const struct evidence_finding *finding,
@@ -256,7 +256,7 @@ static void date_statements(struct catalog_txn *txn, const struct evidence_findi
 static void save_record(const struct command_context *context,
                         const struct evidence_finding *finding, struct bytes key)
 {
-    bool is_scoped = catalog_level(context->txn) >= LEVEL_9;
+    bool is_scoped = !replays_below(context->txn, LEVEL_9);
     struct table_key age;
     struct buffer value;
 

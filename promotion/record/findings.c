@@ -19,8 +19,8 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/walk_budget.h"
 #include "store/catalog/content/wanted_copies.h"
-#include "store/catalog/level.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -250,7 +250,7 @@ static bool is_outdated(struct catalog_txn *txn, const struct evidence_finding *
 
         finding_refusal_unpack(&in, &refusal);
         if (bytes_equal_string(refusal.code, EVIDENCE_FAILED_CODE)) {
-            return catalog_level(txn) >= LEVEL_8;
+            return !replays_below(txn, LEVEL_8);
         }
     }
     return false;
@@ -305,7 +305,7 @@ void findings_load(struct catalog_txn *txn, struct bytes repository, const struc
                           .attached = memory_alloc_array(FINDINGS_MAX, sizeof *out->attached),
                           .unverified = memory_alloc_array(FINDINGS_MAX, sizeof *out->unverified)};
     add_referrers_and_tagged(txn, repository, subject, out);
-    if (index != NULL && catalog_level(txn) >= IMAGE_PARTS_LEVEL) {
+    if (index != NULL && !replays_below(txn, IMAGE_PARTS_LEVEL)) {
         add_parts(index, subject, out);
     }
     if (!walk_steps(txn, &n_free, out->n_attached)) {
@@ -319,7 +319,7 @@ void findings_load(struct catalog_txn *txn, struct bytes repository, const struc
             size_t first = out->n_facts;
 
             add_finding(out, &finding, subject, trust, now_ms);
-            if (out->n_facts > first && catalog_level(txn) >= LEVEL_11) {
+            if (out->n_facts > first && !replays_below(txn, LEVEL_11)) {
                 share_details(out->facts + first, out->n_facts - first);
             }
         } else {
@@ -366,7 +366,7 @@ void findings_await_others(struct catalog_txn *txn, const struct digest *subject
     struct bytes other;
     size_t n_free = FREE_STEPS;
 
-    if (catalog_level(txn) < LEVEL_9) {
+    if (replays_below(txn, LEVEL_9)) {
         return;
     }
     there.attached = memory_alloc_array(FINDINGS_MAX, sizeof *there.attached);

@@ -13,8 +13,8 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/platforms.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>
@@ -126,7 +126,7 @@ void hold_platforms(struct catalog_txn *txn, const struct hold *hold, struct pla
     struct buffer root;
 
     buffer_init(&root, DIGEST_TEXT_MAX);
-    if (!hold->has_platforms && hold->kind == HOLD_QUARANTINE && catalog_level(txn) >= LEVEL_8) {
+    if (!hold->has_platforms && hold->kind == HOLD_QUARANTINE && !replays_below(txn, LEVEL_8)) {
         pack_digest(&root, &hold->digest);
     }
     platforms_find(txn, hold->platforms, hold->has_platforms ? hold->unread : buffer_view(&root),
@@ -141,7 +141,7 @@ static void find_fingerprints(struct catalog_txn *txn, const struct hold *hold, 
 
     buffer_init(out, SIZE_MAX / 8);
     buffer_append(out, hold->fingerprints);
-    if (hold->kind != HOLD_QUARANTINE || catalog_level(txn) < LEVEL_8 ||
+    if (hold->kind != HOLD_QUARANTINE || replays_below(txn, LEVEL_8) ||
         (hold->has_platforms && hold->unread.size == 0)) {
         return;
     }
@@ -199,7 +199,7 @@ void hold_store_platforms(struct catalog_txn *txn, struct bytes id)
 
     CHECK(table_get(txn, TABLE_HOLDS, id, &value) == OK);
     hold_read(id, value, &hold);
-    if (hold.kind != HOLD_QUARANTINE || catalog_level(txn) < LEVEL_8) {
+    if (hold.kind != HOLD_QUARANTINE || replays_below(txn, LEVEL_8)) {
         return;
     }
     hold_platforms(txn, &hold, &platforms);

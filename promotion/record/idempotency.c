@@ -6,7 +6,7 @@
 #include "base/memory.h"
 #include "base/pack.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>
@@ -108,7 +108,7 @@ static void forget_oldest(struct catalog_txn *txn, struct bytes actor, size_t n)
 /* The search for the majority reads all keys, so it is made once for a batch. */
 static void make_room(struct catalog_txn *txn)
 {
-    if (catalog_level(txn) < LEVEL_11) {
+    if (replays_below(txn, LEVEL_11)) {
         while (table_count(txn, TABLE_PROMOTION_KEYS) >= 2u * IDEMPOTENCY_KEPT) {
             forget_oldest(txn, BYTES_NONE, 1);
         }

@@ -9,7 +9,7 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/walk_budget.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 constexpr int DEPTH_BEFORE = 3;               /* The depth limit below LEVEL_8. */
 constexpr int MANIFESTS_MAX = REFERENCES_MAX; /* The largest index, and its images. */
@@ -31,7 +31,7 @@ uint64_t image_reference_size(struct catalog_txn *txn, struct bytes repository,
                               const struct reference *ref)
 {
     struct blob_record blob;
-    enum error error = catalog_level(txn) >= LEVEL_7
+    enum error error = !replays_below(txn, LEVEL_7)
                            ? catalog_linked_blob(txn, repository, &ref->digest, &blob)
                            : catalog_blob(txn, &ref->digest, &blob);
 
@@ -103,7 +103,7 @@ static bool walk_image(struct walk *walk, const struct digest *root)
     bool is_whole = false;
 
     walk->n_free = WALK_FREE_STEPS;
-    walk->skips_repeats = catalog_level(walk->txn) >= LEVEL_11;
+    walk->skips_repeats = !replays_below(walk->txn, LEVEL_11);
     image_cursor_open(&cursor, walk->txn, walk->repository, root, IMAGE_EVERY_PATH);
     image_cursor_keep_old_limit(&cursor, DEPTH_BEFORE);
     while (image_cursor_next(&cursor)) {
@@ -136,7 +136,7 @@ bool image_walk(struct catalog_txn *txn, struct bytes repository, const struct d
 {
     struct walk walk = {.txn = txn, .repository = repository, .visit = visit, .data = data};
 
-    walk.n_max = catalog_level(txn) >= LEVEL_7 ? MANIFESTS_MAX : MANIFESTS_BEFORE;
+    walk.n_max = !replays_below(txn, LEVEL_7) ? MANIFESTS_MAX : MANIFESTS_BEFORE;
     return walk_image(&walk, root);
 }
 
@@ -157,7 +157,7 @@ bool image_search(struct catalog_txn *txn, struct bytes repository, const struct
 {
     struct image_cursor cursor;
 
-    if (catalog_level(txn) < LEVEL_8) {
+    if (replays_below(txn, LEVEL_8)) {
         (void)image_walk(txn, repository, root, visit, data);
         return true;
     }

@@ -6,15 +6,14 @@
 #include "promotion/record/closure.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 
 void plan_change_describe(struct catalog_txn *txn, const struct promotion *promotion,
                           uint64_t since_ms, char *text, size_t size)
 {
-    bool may_change_items = promotion_is(promotion, KIND_AUTOMATIC) &&
-                            catalog_level(txn) >= LEVEL_9;
+    bool may_change_items = promotion_is(promotion, KIND_AUTOMATIC) && !replays_below(txn, LEVEL_9);
 
     snprintf(text, size, "%s",
              may_change_items ? "its images, tags or attachments have changed"

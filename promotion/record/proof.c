@@ -18,10 +18,10 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
 #include "store/catalog/members.h"
 #include "store/catalog/name.h"
 #include "store/catalog/record_size.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <inttypes.h>
@@ -362,8 +362,8 @@ void apply_proof_answer(const struct command_context *context, struct unpacker *
     unpack_array_of(body, 4);
     id = unpack_string(body, PROMOTION_ID_SIZE);
     member = unpack_uint(body);
-    document = unpack_string(body, catalog_level(context->txn) >= LEVEL_7 ? PROOF_STATEMENT_MAX
-                                                                          : STATEMENT_BEFORE);
+    document = unpack_string(body, !replays_below(context->txn, LEVEL_7) ? PROOF_STATEMENT_MAX
+                                                                         : STATEMENT_BEFORE);
     signature = unpack_bin(body, SIGNATURE_SIZE);
     if (unpack_end(body) != OK || proof_find(context->txn, id, &proof) != OK) {
         (void)outcome_fail(outcome, ERROR_INVALID,

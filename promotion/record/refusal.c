@@ -5,7 +5,7 @@
 #include "base/json.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/audit/trail.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <string.h>
 
@@ -47,7 +47,7 @@ bool refusal_is_recorded(struct catalog_txn *txn, const struct promotion *promot
     struct audit_record record;
     size_t n = 0;
 
-    if (catalog_level(txn) < LEVEL_11) {
+    if (replays_below(txn, LEVEL_11)) {
         return false;
     }
     AUDIT_FOR_EACH_BACK (record, txn, 0) {

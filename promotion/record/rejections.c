@@ -3,7 +3,7 @@
 #include "base/assert.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 /* TABLE_PROMOTIONS, "j" target digest -> the id of the promotion. */
@@ -18,7 +18,7 @@ static struct table_key rejection_key(struct bytes target, const struct digest *
 
 void rejections_store(struct catalog_txn *txn, const struct promotion *promotion)
 {
-    if (catalog_level(txn) < LEVEL_9 || promotion_is(promotion, KIND_ROLLBACK) ||
+    if (replays_below(txn, LEVEL_9) || promotion_is(promotion, KIND_ROLLBACK) ||
         promotion_is(promotion, KIND_SYNC)) {
         return;
     }

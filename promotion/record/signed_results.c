@@ -8,8 +8,8 @@
 #include "promotion/evidence/evidence.h"
 #include "promotion/evidence/facts.h"
 #include "store/catalog/content/kept_evidence.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 /* TABLE_EVIDENCE: "k", subject, "t", statement, key, pipeline -> [pipeline, is a pass, fact].
@@ -81,13 +81,13 @@ void signed_result_note(struct catalog_txn *txn, struct bytes pipeline,
     struct buffer summary, value;
     bool is_pass;
 
-    if (catalog_level(txn) < LEVEL_9 || !evidence_fact_is_signed_result(fact)) {
+    if (replays_below(txn, LEVEL_9) || !evidence_fact_is_signed_result(fact)) {
         return;
     }
     table_key_add_digest(&key, statement_of(fact));
     table_key_add_digest(&key, &fact->key);
     table_key_add(&key, pipeline);
-    if (fact->signer_kind == SIGNER_CERTIFICATE && catalog_level(txn) >= LEVEL_11) {
+    if (fact->signer_kind == SIGNER_CERTIFICATE && !replays_below(txn, LEVEL_11)) {
         table_key_add(&key, fact->signer);
     }
     buffer_init(&summary, SIZE_MAX / 8);

@@ -5,7 +5,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/item_tags.h"
 #include "promotion/releases/kept_tags.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 
@@ -29,7 +29,7 @@ struct build_name build_name_of(struct catalog_txn *txn, const struct stage *sta
     const struct promotion_tag *tag;
     char version[TAG_MAX_SIZE + 1];
 
-    if (catalog_level(txn) < LEVEL_11) {
+    if (replays_below(txn, LEVEL_11)) {
         return name;
     }
     releases_version_after(txn, stage, item, version);

@@ -6,7 +6,7 @@
 #include "promotion/record/promotion.h"
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 /* --- sources and chart-images ----------------------------------------------------------------- */
 
@@ -149,7 +149,7 @@ const char *level_8_channel_of(struct catalog_txn *txn, const struct stage *stag
         const char *channel = json_string_value(json_array_get(stage->channels, i));
 
         if (catalog_tag(txn, repository, bytes_of_string(channel), &tag) == OK &&
-            digest_equal(&tag.digest, digest) && catalog_level(txn) >= LEVEL_7) {
+            digest_equal(&tag.digest, digest) && !replays_below(txn, LEVEL_7)) {
             return channel;
         }
     }

@@ -10,7 +10,7 @@
 #include "store/catalog/content/commits.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -100,7 +100,7 @@ static bool has_new_name(const struct comparison *comparison)
 
 static struct build_name commit_of(const struct comparison *comparison, const struct digest *digest)
 {
-    return build_name_of_commit(catalog_level(comparison->target.txn) >= LEVEL_11
+    return build_name_of_commit(!replays_below(comparison->target.txn, LEVEL_11)
                                     ? releases_commit_tag_of(&comparison->target, digest)
                                     : BYTES_NONE);
 }

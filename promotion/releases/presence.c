@@ -6,7 +6,7 @@
 #include "promotion/releases/environment.h"
 #include "promotion/releases/level_8.h"
 #include "promotion/releases/withdrawals.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 
@@ -30,7 +30,7 @@ enum presence presence_find(struct catalog_txn *txn, const struct stage *stage,
 {
     struct withdrawal withdrawal;
 
-    if (catalog_level(txn) < LEVEL_9) {
+    if (replays_below(txn, LEVEL_9)) {
         return level_8_presence(txn, stage, repository, digest, reads_left);
     }
     withdrawal = withdrawal_find(txn, repository, digest);
@@ -55,11 +55,11 @@ const char *presence_describe(enum presence presence)
 void presence_advise(struct catalog_txn *txn, enum presence presence, const struct stage *stage,
                      char *out, size_t size)
 {
-    const char *again = catalog_level(txn) >= LEVEL_9
+    const char *again = !replays_below(txn, LEVEL_9)
                             ? " again"
                             : " again, with the tag that was moved away from it";
 
-    if (stage->is_forward_only && catalog_level(txn) >= LEVEL_11) {
+    if (stage->is_forward_only && !replays_below(txn, LEVEL_11)) {
         again = " again, under a new version or commit ID";
     }
     if (presence == PRESENCE_UNREAD) {

@@ -4,7 +4,7 @@
 #include "base/text/commit_id.h"
 #include "promotion/policy/pipeline.h"
 #include "store/catalog/content/leases.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/untagged_lifetime.h"
 
 #include <stdio.h>
@@ -16,7 +16,7 @@ struct bytes rebuilds_find_current(const struct releases *now, struct bytes tag)
     const struct release *release;
     int order;
 
-    if (catalog_level(now->txn) < LEVEL_11 || tag.size == 0) {
+    if (replays_below(now->txn, LEVEL_11) || tag.size == 0) {
         return BYTES_NONE;
     }
     name.tag = tag;

@@ -5,7 +5,7 @@
 #include "promotion/record/deleted_versions.h"
 #include "promotion/releases/list_changes.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 
@@ -162,7 +162,7 @@ void release_recording_begin(const struct command_context *context, const struct
                              const struct promotion *promotion, struct bytes repository,
                              struct release_recording *out)
 {
-    out->is_active = catalog_level(context->txn) >= LEVEL_9 && !promotion_is(promotion, KIND_SYNC);
+    out->is_active = !replays_below(context->txn, LEVEL_9) && !promotion_is(promotion, KIND_SYNC);
     if (!out->is_active) {
         return;
     }

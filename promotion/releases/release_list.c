@@ -5,7 +5,7 @@
 #include "base/text/commit_id.h"
 #include "base/text/version.h"
 #include "promotion/record/attachment.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <ctype.h>
 #include <stdlib.h>

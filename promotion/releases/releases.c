@@ -9,7 +9,7 @@
 #include "promotion/releases/replay.h"
 #include "promotion/releases/rollback_rest.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -257,7 +257,7 @@ struct bytes releases_name_of(const struct releases *releases, const struct dige
         named = better_version(releases, named, tags[i]);
     }
     name = release_version_renew(name, named);
-    if (name.size == 0 && catalog_level(releases->txn) >= LEVEL_11) {
+    if (name.size == 0 && !replays_below(releases->txn, LEVEL_11)) {
         name = commit_name(releases, digest, tags, n_tags);
     }
     if (name.size == 0) {
@@ -344,7 +344,7 @@ void releases_open_empty(struct catalog_txn *txn, const struct stage *stage,
     out->withdrawals = (struct withdrawals){.txn = txn, .repository = repository};
     out->list.n = out->list.n_channels = 0;
     out->list.is_incomplete = false;
-    out->list.has_old_suffixes = catalog_level(txn) < LEVEL_10;
+    out->list.has_old_suffixes = replays_below(txn, LEVEL_10);
 }
 
 void releases_open(struct catalog_txn *txn, const struct stage *stage, struct bytes repository,
@@ -468,7 +468,7 @@ static void restore_item(struct releases *releases, const struct releases *then,
     }
     /* The rollback does not undo a promotion that came while it waited. */
     if (now != NULL && rollback->created_ms != 0 && now->entered_ms > rollback->created_ms &&
-        catalog_level(releases->txn) >= LEVEL_11) {
+        !replays_below(releases->txn, LEVEL_11)) {
         release_list_settle(list);
         return;
     }

@@ -6,7 +6,7 @@
 #include "promotion/releases/list_changes.h"
 #include "promotion/releases/releases.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -110,7 +110,7 @@ uint64_t rollback_undone_restore_ms(struct catalog_txn *txn, struct bytes reposi
     struct environment_instant goal = ENVIRONMENT_NOW;
     uint64_t restored_ms = 0;
 
-    for (size_t n = 0; catalog_level(txn) >= LEVEL_11; n++) {
+    for (size_t n = 0; !replays_below(txn, LEVEL_11); n++) {
         const struct withdrawal withdrawal = withdrawals_find(&withdrawals, digest, &goal);
 
         if (!withdrawal_is_in_force(&withdrawal)) {
@@ -130,7 +130,7 @@ static enum error refuse_undoing(struct catalog_txn *txn, const struct promotion
 {
     char revision[24] = "N";
 
-    if (catalog_level(txn) < LEVEL_11) {
+    if (replays_below(txn, LEVEL_11)) {
         return fail(why, ERROR_CONFLICT,
                     "this would undo the rollback %s of " BYTES_FMT
                     ", and the pipeline is forward_only: to do that, choose a revision with "
@@ -247,7 +247,7 @@ enum error rollback_check_forward(struct catalog_txn *txn, const struct stage *s
     enum error error;
 
     if (!stage->is_forward_only || !promotion_is(rollback, KIND_ROLLBACK) ||
-        catalog_level(txn) < LEVEL_10) {
+        replays_below(txn, LEVEL_10)) {
         return OK;
     }
     error = is_chosen ? OK : check_undoing(txn, rollback, why);

@@ -7,7 +7,7 @@
 #include "promotion/releases/change.h"
 #include "promotion/releases/list_changes.h"
 #include "promotion/releases/rollback.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -21,7 +21,7 @@ constexpr unsigned NEW_TAGS_MAX = 256;  /* The most tags that a rollback gains w
 static bool applies(struct catalog_txn *txn, const struct promotion *rollback)
 {
     return promotion_is(rollback, KIND_ROLLBACK) && rollback->created_ms != 0 &&
-           catalog_level(txn) >= LEVEL_11;
+           !replays_below(txn, LEVEL_11);
 }
 
 static bool is_bad(const struct promotion *rollback, size_t index)

@@ -5,7 +5,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/releases/build_name.h"
 #include "promotion/releases/succession.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <ctype.h>
 
@@ -152,5 +152,5 @@ bool stage_channel_yields(struct catalog_txn *txn, const struct stage *stage, bo
                           struct bytes tag)
 {
     return (stage->channel != NULL && bytes_equal_string(tag, stage->channel)) ||
-           (is_automatic && stage->is_forward_only && catalog_level(txn) >= LEVEL_11);
+           (is_automatic && stage->is_forward_only && !replays_below(txn, LEVEL_11));
 }

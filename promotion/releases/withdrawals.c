@@ -12,6 +12,7 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 
@@ -224,7 +225,7 @@ static bool is_migrated(struct catalog_txn *txn, struct bytes repository)
     struct bytes cursor;
 
     end.data[end.size++] = 1; /* After the NUL that ends the name in the keys of its history. */
-    return catalog_level(txn) >= LEVEL_9 &&
+    return !replays_below(txn, LEVEL_9) &&
            (table_get(txn, TABLE_META, RELEASES_MIGRATION_KEY, &cursor) != OK ||
             bytes_compare(table_key_view(&end), cursor) <= 0);
 }

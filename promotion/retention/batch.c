@@ -22,6 +22,7 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/retention/retention_rules.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
@@ -283,7 +284,7 @@ static void spare_channels(struct judging *judging, const struct judged *staying
 
 static void judge_by_rule(struct judging *judging, const struct retention_rule *rule)
 {
-    bool is_old = rule->versions > 0 && catalog_level(judging->context->txn) < LEVEL_7;
+    bool is_old = rule->versions > 0 && replays_below(judging->context->txn, LEVEL_7);
     struct retention_scope *former = keep_scope_former(&judging->scope);
     struct retention_rule without_versions = *rule;
 

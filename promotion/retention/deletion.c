@@ -18,9 +18,9 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/content/walk_budget.h"
-#include "store/catalog/level.h"
 #include "store/catalog/recovery/adoption.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/untagged_lifetime.h"
 
@@ -281,7 +281,7 @@ static struct keep_decision judge_untagged(const struct question *question)
     if (decision.reason != KEEP_REASON_NONE) {
         return decision;
     }
-    if (mode == DELETION_APPLIED && catalog_level(question->txn) < LEVEL_9) {
+    if (mode == DELETION_APPLIED && replays_below(question->txn, LEVEL_9)) {
         return judge_untagged_at_level_8(question);
     }
     if (question->deletion->ignores_limit &&

@@ -20,7 +20,7 @@
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
 
@@ -105,7 +105,7 @@ static bool expire(const struct command_context *context, const struct content_n
         return false;
     }
     deleted_keep_expired(context, name->repository, &name->digest);
-    if (catalog_level(txn) >= LEVEL_9 || retired_until(txn, name->repository, &name->digest) != 0) {
+    if (!replays_below(txn, LEVEL_9) || retired_until(txn, name->repository, &name->digest) != 0) {
         retired_remove(context, name->repository, &name->digest);
     } else {
         manifest_remove(txn, name->repository, &name->digest);

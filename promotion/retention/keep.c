@@ -14,6 +14,7 @@
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/retention/retention_rules.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
@@ -195,7 +196,7 @@ static uint64_t last_use(const struct retention_input *input, uint64_t pushed_ms
 {
     struct catalog_txn *txn = input->txn;
     const struct digest *digest = &input->record->digest;
-    uint64_t pulled_ms = stamp_time(txn, catalog_level(txn) < LEVEL_9
+    uint64_t pulled_ms = stamp_time(txn, replays_below(txn, LEVEL_9)
                                              ? catalog_last_pull(txn, input->repository, digest)
                                              : image_last_pull(txn, input->repository, digest));
     uint64_t since_ms = stamp_time(txn, catalog_level_since(txn, LEVEL_5));

@@ -24,8 +24,8 @@
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/wanted_copies.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
 
@@ -70,7 +70,7 @@ static void read_stage(struct protection *protection)
 {
     const struct stage *stage = protection->stage;
 
-    if (stage->is_promotion_only && catalog_level(protection->txn) >= LEVEL_9) {
+    if (stage->is_promotion_only && !replays_below(protection->txn, LEVEL_9)) {
         protection->releases = memory_alloc(sizeof *protection->releases);
         releases_open(protection->txn, stage, protection->repository, &ENVIRONMENT_NOW,
                       protection->releases);
@@ -140,7 +140,7 @@ static bool has_ended(const struct protection *protection, const struct lease *l
 
     if (protection->releases == NULL || lease->time_ms >= protection->window_ms ||
         !bytes_starts_with(lease->holder, BYTES_LITERAL(LEASE_REVISION)) ||
-        catalog_level(protection->txn) < LEVEL_10) {
+        replays_below(protection->txn, LEVEL_10)) {
         return false;
     }
     tag = bytes_slice(lease->holder, sizeof LEASE_REVISION - 1, lease->holder.size);

@@ -21,7 +21,7 @@
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/wanted_copies.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/scans/scan_commands.h"
 #include "store/catalog/scans/scans.h"
 #include "store/catalog/table.h"
@@ -427,7 +427,7 @@ void apply_scan_record_with_news(const struct command_context *context, struct u
     apply_scan_record(context, body, outcome);
     if (news.before != NULL && outcome->error == OK) {
         news.now = read_details(&news);
-        if (catalog_level(context->txn) >= LEVEL_8) {
+        if (!replays_below(context->txn, LEVEL_8)) {
             json_t *changes = scan_changes(news.before, news.now);
 
             scan_news_announce(context, &news.digest, news.scanner, changes);

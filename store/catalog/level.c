@@ -2,6 +2,7 @@
  * store/catalog/level.h. */
 
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -58,41 +59,6 @@ bool catalog_releases_are_due(struct catalog_txn *txn)
     struct bytes cursor;
 
     return table_get(txn, TABLE_META, RELEASES_MIGRATION_KEY, &cursor) == OK;
-}
-
-unsigned needs_level_3(void)
-{
-    return LEVEL_3;
-}
-
-unsigned needs_level_4(void)
-{
-    return LEVEL_4;
-}
-
-unsigned needs_level_6(void)
-{
-    return LEVEL_6;
-}
-
-unsigned needs_level_7(void)
-{
-    return LEVEL_7;
-}
-
-unsigned needs_level_8(void)
-{
-    return LEVEL_8;
-}
-
-unsigned needs_level_9(void)
-{
-    return LEVEL_9;
-}
-
-unsigned needs_level_11(void)
-{
-    return LEVEL_11;
 }
 
 unsigned needs_level_12(void)

@@ -18,46 +18,7 @@ struct catalog;
 struct catalog_txn;
 
 constexpr unsigned LEVEL_FIRST = 1;
-/* From this level on, apply judges some commands of the first release differently: a manifest that
- * an index names cannot be deleted, a repository ends with its last manifest, times in pipelines
- * may have an offset, and the '_' in a tag is the '+' of its version. There are also released
- * programs of level 2 (EVIDENCE_ALIASES_LEVEL). */
-constexpr unsigned LEVEL_3 = 3;
-/* From this level on, people, groups and jobs may come from identity providers
- * (store/catalog/access/external_identities.h), a report of a removed account no longer passes a
- * gate, the audit trail shows leases that users end, and there is an index of persons' accounts. */
-constexpr unsigned LEVEL_4 = 4;
-/* From this level on, remotes cache the images of other registries
- * (store/catalog/remotes/remotes.h), and the catalog has the last pull of each image. */
-constexpr unsigned LEVEL_5 = 5;
-/* From this level on:
- * - the CA between members can be replaced (store/catalog/access/authorities.h);
- * - the certificate for clients comes from the log (store/catalog/access/acme.h);
- * - backups prevent collections while they run (store/catalog/backup/backups.h);
- * - members are also reached by name (struct member_record);
- * - mirrors fetch images of remotes on a schedule (store/catalog/mirrors/mirrors.h);
- * - tags have an order by time (store/catalog/content/newest.h), and images can be found
- *   by their source commit (store/catalog/content/commits.h);
- * - repositories may be caches and get other names (store/catalog/content/caches.h,
- *   store/catalog/content/renames.h);
- * - rules remove tags (store/catalog/retention/retention_rules.h), tags may expire, and deleted
- *   images can be restored;
- * - repositories can be read-only (store/catalog/content/read_only.h), and settings change
- *   together (store/catalog/config/bundle.h). */
-constexpr unsigned LEVEL_6 = 6;
-/* The next three levels each change many rules of apply. Search for a constant to find them.
- * From this level on, apply keeps the rules that hold between features. */
-constexpr unsigned LEVEL_7 = 7;
-/* From this level on, apply refuses what it cannot check completely, such as an index that is
- * nested too deeply. */
-constexpr unsigned LEVEL_8 = 8;
-/* The level of version 0.9. */
-constexpr unsigned LEVEL_9 = 9;
-/* The level of version 0.10. */
-constexpr unsigned LEVEL_10 = 10;
-/* The level of version 0.11. */
-constexpr unsigned LEVEL_11 = 11;
-/* The level of version 0.12. */
+/* The level of version 0.12. Those of earlier releases are in store/catalog/replay.h. */
 constexpr unsigned LEVEL_12 = 12;
 constexpr unsigned LEVEL_MAX = 1000000;
 constexpr int VERSION_MAX = 63;
@@ -77,15 +38,7 @@ uint64_t catalog_level_since(struct catalog_txn *txn, unsigned level);
 /* Does the leader still have to propose releases.migrate? */
 bool catalog_releases_are_due(struct catalog_txn *txn);
 
-/* Returns LEVEL_3, for body_level in command rows. */
-unsigned needs_level_3(void);
-/* These return the later levels, for the same purpose. */
-unsigned needs_level_4(void);
-unsigned needs_level_6(void);
-unsigned needs_level_7(void);
-unsigned needs_level_8(void);
-unsigned needs_level_9(void);
-unsigned needs_level_11(void);
+/* Returns LEVEL_12, for body_level in command rows. */
 unsigned needs_level_12(void);
 
 /* The level and version that a member announced. ERROR_NOT_FOUND: none yet. version is borrowed. */

@@ -4,9 +4,9 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/pack.h"
-#include "store/catalog/level.h"
 #include "store/catalog/members.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 /* In TABLE_META: [id, ...], in the order of joining; absent if there are none. It is one record
@@ -106,7 +106,7 @@ void newcomer_add(struct catalog_txn *txn, uint64_t id)
 {
     struct newcomers newcomers;
 
-    if (catalog_level(txn) < LEVEL_8) {
+    if (replays_below(txn, LEVEL_8)) {
         return;
     }
     newcomers_read(txn, &newcomers);

@@ -4,7 +4,7 @@
 #include "base/error.h"
 #include "store/catalog/catalog_state.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 #include "store/catalog/undo.h"
 
@@ -38,7 +38,7 @@ void record_size_check(struct catalog_txn *txn, struct outcome *outcome)
     struct undo_change change;
 
     txn->catalog->has_put_large_record = false;
-    if (!may_have_one || catalog_level(txn) < LEVEL_9) {
+    if (!may_have_one || replays_below(txn, LEVEL_9)) {
         return;
     }
     for (size_t end = undo->changes.size; undo_change_at(undo, end, &change); end = change.start) {

@@ -6,11 +6,11 @@
 #include "base/pack.h"
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
 #include "store/catalog/member_labels.h"
 #include "store/catalog/members.h"
 #include "store/catalog/newcomers.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -44,7 +44,7 @@ static void site_store(struct catalog_txn *txn, const struct site_record *site)
 {
     struct buffer value;
 
-    if (!site->is_standby && !site_has_settings(site) && catalog_level(txn) < LEVEL_9) {
+    if (!site->is_standby && !site_has_settings(site) && replays_below(txn, LEVEL_9)) {
         (void)!table_delete(txn, TABLE_SITES, site->name); /* It may never have had a record. */
         return;
     }
@@ -117,7 +117,7 @@ bool site_admit(struct catalog_txn *txn, struct bytes name, struct member_labels
 
     catalog_active_site(txn, &active);
     if (name.size == 0 && has_standby && !bytes_equal_string(active.name, SITE_DEFAULT) &&
-        catalog_level(txn) >= LEVEL_9) {
+        !replays_below(txn, LEVEL_9)) {
         (void)outcome_fail(outcome, ERROR_INVALID,
                            "say where this machine is, with --site or join.site: the cluster has "
                            "the active site " BYTES_FMT " and the standby site " BYTES_FMT,

@@ -6,9 +6,9 @@
 #include "base/bytes.h"
 #include "base/pack.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
 #include "store/catalog/matching.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 constexpr unsigned POSITION_SIZE = 9; /* At the end of a key: a NUL and the number. */
@@ -72,7 +72,7 @@ bool stage_overrules(struct catalog_txn *txn, struct bytes repository)
 {
     struct stage_rule rule;
 
-    if (are_apart(txn) || (txn->is_write && catalog_level(txn) < LEVEL_7)) {
+    if (are_apart(txn) || (txn->is_write && replays_below(txn, LEVEL_7))) {
         return false;
     }
     STAGE_RULE_FOR_EACH_NEAR (rule, txn, repository) {

@@ -10,7 +10,7 @@
 #include "store/catalog/apply.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <string.h>
@@ -296,7 +296,7 @@ bool stamps_need_check(struct catalog_txn *txn, uint64_t now_ms)
 
 uint64_t stamp_next(struct catalog_txn *txn, uint64_t last_ms, uint64_t now_ms)
 {
-    if (catalog_level(txn) >= LEVEL_9 && is_plain_time(now_ms)) {
+    if (!replays_below(txn, LEVEL_9) && is_plain_time(now_ms)) {
         struct clock_record clock;
 
         clock_read(txn, &clock);

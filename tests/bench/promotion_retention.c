@@ -20,6 +20,7 @@
 #include "store/catalog/machine/catalog.h"
 #include "store/catalog/members.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/retention/retention_rules.h"
 #include "store/catalog/table.h"

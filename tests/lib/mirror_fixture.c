@@ -1,4 +1,5 @@
 #include "tests/lib/mirror_fixture.h"
+#include "store/catalog/replay.h"
 
 void mirror_fixture_init(struct catalog_fixture *fixture)
 {

@@ -6,6 +6,7 @@
 #include "promotion/record/revisions.h"
 #include "promotion/releases/rollback.h"
 #include "promotion/releases/rollback_choice.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 #include <stdlib.h>

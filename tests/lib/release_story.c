@@ -5,6 +5,7 @@
 #include "promotion/changes/import.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/prune_fixture.h"
 
 #include <stdio.h>

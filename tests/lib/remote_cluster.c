@@ -1,6 +1,7 @@
 #include "tests/lib/remote_cluster.h"
 
 #include "node/remotes/uses.h"
+#include "store/catalog/replay.h"
 
 constexpr unsigned INTERVAL_MS = 200;
 

@@ -1,4 +1,5 @@
 #include "tests/lib/remote_fixture.h"
+#include "store/catalog/replay.h"
 
 enum error put_remote(struct catalog_fixture *fixture, const char *name, const char *settings)
 {

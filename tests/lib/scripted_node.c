@@ -16,6 +16,7 @@
 #include "store/blobs/scan.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/site_fixture.h"
 
 #include <fcntl.h>

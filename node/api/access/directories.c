@@ -15,6 +15,7 @@
 #include "node/http/exchange.h"
 #include "store/catalog/access/providers.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 

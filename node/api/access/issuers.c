@@ -22,6 +22,7 @@
 #include "store/catalog/access/providers.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 

@@ -35,6 +35,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/resolution.h"
 #include "store/catalog/table.h"
 

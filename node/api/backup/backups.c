@@ -29,6 +29,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/machine/catalog_snapshot.h"
 #include "store/catalog/machine/inventory.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 

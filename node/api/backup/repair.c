@@ -14,6 +14,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/blob_repair.h"
 #include "store/catalog/table.h"
 

@@ -19,6 +19,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>

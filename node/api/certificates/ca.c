@@ -20,6 +20,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/level.h"
 #include "store/catalog/members.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 
 #include <string.h>

@@ -35,6 +35,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/member_labels.h"
 #include "store/catalog/members.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>

@@ -22,6 +22,7 @@
 #include "store/catalog/member_labels.h"
 #include "store/catalog/members.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/replay.h"
 
 #include <inttypes.h>
 

@@ -27,6 +27,7 @@
 #include "store/catalog/departure.h"
 #include "store/catalog/level.h"
 #include "store/catalog/members.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <inttypes.h>

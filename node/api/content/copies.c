@@ -21,6 +21,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/members.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #define PLACE "the number of copies"

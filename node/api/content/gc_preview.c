@@ -20,6 +20,7 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 

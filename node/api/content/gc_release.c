@@ -24,6 +24,7 @@
 #include "store/catalog/content/slow_pushes.h"
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>

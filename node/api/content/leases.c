@@ -24,6 +24,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/untagged_lifetime.h"
 #include "store/catalog/virtuals/owners.h"
 #include "store/catalog/virtuals/virtuals.h"

@@ -25,6 +25,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/events/event_log.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -18,6 +18,7 @@
 #include "store/catalog/events/webhooks.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 
 #include <string.h>
 

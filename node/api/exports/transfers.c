@@ -12,6 +12,7 @@
 #include "store/catalog/audit/transfers.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 
 void transfer_record(struct api_call *call, const struct transfer_note *note)
 {

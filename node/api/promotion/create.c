@@ -34,6 +34,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/shared_view.h"
 #include "store/catalog/table.h"
 

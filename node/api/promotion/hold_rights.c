@@ -12,6 +12,7 @@
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/glob_pairs.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stage_rules.h"
 #include "store/catalog/table.h"
 

@@ -23,6 +23,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <stdio.h>
 

@@ -15,6 +15,7 @@
 #include "store/catalog/content/result_scope.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 
 #include <string.h>
 #include <strings.h>

@@ -23,6 +23,7 @@
 #include "store/catalog/content/renames.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 
 #define PLACE "the new name"
 /* How long a renaming waits for a long history. After that, the leader moves the rest. */

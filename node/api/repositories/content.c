@@ -23,6 +23,7 @@
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/repositories/removal.h"
 #include "store/catalog/stamps.h"

@@ -37,6 +37,7 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/level.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/scans/scan_commands.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"

@@ -22,6 +22,7 @@
 #include "node/scans/queue.h"
 #include "node/scans/scheduler.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/scans/scanners.h"
 
 #define PLACE "the request"

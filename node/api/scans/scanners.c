@@ -12,6 +12,7 @@
 #include "store/catalog/access/rights.h"
 #include "store/catalog/audit/changes/scanner_records.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/scans/scanners.h"
 
 #define PLACE "the scanner"

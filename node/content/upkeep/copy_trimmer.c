@@ -44,6 +44,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/machine/catalog.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/blob_commands.h"
 #include "store/catalog/table.h"
 

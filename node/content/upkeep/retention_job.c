@@ -36,6 +36,7 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <inttypes.h>

@@ -14,6 +14,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
 #include "store/catalog/members.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>

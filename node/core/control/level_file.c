@@ -6,6 +6,7 @@
 #include "node/core/control/command_tables.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <limits.h>

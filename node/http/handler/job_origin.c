@@ -8,6 +8,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
 #include "store/catalog/origins.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 void job_origin_add(struct exchange *exchange, struct buffer *command)

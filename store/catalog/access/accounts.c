@@ -6,7 +6,7 @@
 #include "base/bytes.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #define IS_MADE BYTES_LITERAL("accounts-made")
@@ -34,7 +34,7 @@ bool accounts_exist(struct catalog_txn *txn, struct bytes person)
     struct table_key prefix = key_of_names(person, BYTES_NONE), first;
     struct user_record user;
 
-    if (catalog_level(txn) < LEVEL_4) {
+    if (replays_below(txn, LEVEL_4)) {
         USER_FOR_EACH (user, txn) {
             if (bytes_equal(user.person, person)) {
                 return true;

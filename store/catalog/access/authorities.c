@@ -15,8 +15,8 @@
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
 #include "store/catalog/members.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -192,7 +192,7 @@ static void replace(const struct command_context *context, const struct cluster_
     pack_string(&former, bridge);
     pack_uint(&former, context->stamp_ms);
     CHECK(buffer_status(&former) == OK);
-    if (catalog_level(context->txn) >= LEVEL_9) {
+    if (!replays_below(context->txn, LEVEL_9)) {
         seal_secret_replace(context->txn, context->stamp_ms);
     } else {
         seal_secret_keep(context->txn);
@@ -354,7 +354,7 @@ void apply_ca_forget(const struct command_context *context, struct unpacker *bod
             late);
         return;
     }
-    if (catalog_level(context->txn) >= LEVEL_9) {
+    if (!replays_below(context->txn, LEVEL_9)) {
         join_tokens_forget(context->txn, last_replacement(context->txn));
     }
     forget_former_cas(context->txn);

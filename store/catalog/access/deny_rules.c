@@ -13,6 +13,7 @@
 #include "store/catalog/access/users.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name_set.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>
@@ -207,7 +208,7 @@ void deny_rules_keep(struct catalog_txn *txn, const struct user_record *user)
     struct rules rules = {.n = 0};
     struct buffer packed;
 
-    if (catalog_level(txn) < LEVEL_9 || !has_provider(txn, user->name)) {
+    if (replays_below(txn, LEVEL_9) || !has_provider(txn, user->name)) {
         return;
     }
     add_rules(&rules, BYTES_NONE, user->bindings);

@@ -20,6 +20,7 @@
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name_set.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <string.h>
@@ -163,14 +164,14 @@ bool catalog_provider_has_people(struct catalog_txn *txn, struct bytes provider,
 
 size_t external_groups_most(struct catalog_txn *txn)
 {
-    return catalog_level(txn) >= LEVEL_7 ? EXTERNAL_CLAIMED_MAX : EXTERNAL_GROUPS_MAX;
+    return !replays_below(txn, LEVEL_7) ? EXTERNAL_CLAIMED_MAX : EXTERNAL_GROUPS_MAX;
 }
 
 struct bytes external_name_here(struct catalog_txn *txn, struct bytes user, char *text)
 {
     struct bytes similar = account_name_find(txn, TABLE_USERS, user, text);
 
-    return similar.size > 0 && catalog_level(txn) >= LEVEL_7 ? similar : user;
+    return similar.size > 0 && !replays_below(txn, LEVEL_7) ? similar : user;
 }
 
 enum error external_name_check(struct catalog_txn *txn, struct bytes user, struct bytes provider,
@@ -488,7 +489,7 @@ void apply_external_link(const struct command_context *context, struct unpacker 
     }
     if (catalog_external_identity(context->txn, person.user, person.provider, &old) == OK) {
         if (bytes_equal(person.id, old.id) ||
-            (person.id.size == 0 && catalog_level(context->txn) < LEVEL_5)) {
+            (person.id.size == 0 && replays_below(context->txn, LEVEL_5))) {
             return; /* Nothing to change. */
         }
         person_remove(context->txn, &old);

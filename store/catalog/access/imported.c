@@ -14,6 +14,7 @@
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 enum error catalog_imported(struct catalog_txn *txn, struct bytes name, struct bytes *hash)

@@ -17,6 +17,7 @@
 #include "store/catalog/member_labels.h"
 #include "store/catalog/members.h"
 #include "store/catalog/newcomers.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/sites.h"
 #include "store/catalog/table.h"
 
@@ -87,7 +88,7 @@ void member_join(const struct command_context *context, struct member_record *me
     /* Retire the other one last: otherwise the level could rise while neither of the two counts,
      * and shut out a program that was compatible until then. Earlier versions, below this level,
      * did it first. */
-    bool is_retired_last = catalog_level(context->txn) >= LEVEL_6;
+    bool is_retired_last = !replays_below(context->txn, LEVEL_6);
 
     if (namesake != 0 && !is_retired_last) {
         member_retire(context, namesake);
@@ -349,7 +350,7 @@ void apply_join_token_put(const struct command_context *context, struct unpacker
                            "a join token requires a SHA-256 hash and at least one use");
         return;
     }
-    if (catalog_level(context->txn) >= LEVEL_9) {
+    if (!replays_below(context->txn, LEVEL_9)) {
         token.created_ms = context->stamp_ms;
         token.creator = creator_of(context);
     }
@@ -476,10 +477,10 @@ static bool token_spend(const struct command_context *context, struct bytes sha2
     (void)outcome_fail(
         outcome, ERROR_DENIED,
         "the join token is unknown, used up or expired%s: create a new one with '%s'",
-        catalog_level(context->txn) >= LEVEL_9 ? ", or its creator is no longer an administrator"
-                                               : "",
-        catalog_level(context->txn) >= LEVEL_7 ? "caisson join-token create"
-                                               : "caisson cluster token create");
+        !replays_below(context->txn, LEVEL_9) ? ", or its creator is no longer an administrator"
+                                              : "",
+        !replays_below(context->txn, LEVEL_7) ? "caisson join-token create"
+                                              : "caisson cluster token create");
     return false;
 }
 

@@ -18,6 +18,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
@@ -296,7 +297,7 @@ void apply_key_put(const struct command_context *context, struct unpacker *body,
                            BYTES_FMT
                            " already has %u valid keys: revoke one first (caisson key %s)",
                            BYTES_ARG(key.owner), KEYS_MAX,
-                           catalog_level(context->txn) >= LEVEL_7 ? "delete" : "remove");
+                           !replays_below(context->txn, LEVEL_7) ? "delete" : "remove");
     }
     buffer_release(&name);
 }

@@ -5,8 +5,8 @@
 #include "base/error.h"
 #include "base/pack.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 
 constexpr unsigned GRANT_MAX = ACTIONS_ALL | GRANT_DENIES | GRANT_LOCAL;
 

@@ -15,6 +15,7 @@
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
@@ -358,7 +359,7 @@ void apply_robot_rotate(const struct command_context *context, struct unpacker *
     life_ms = life_ms > 0 ? life_ms : keys[n - 1].ends_ms - keys[n - 1].made_ms;
     overlap_ms = overlap_ms < ROBOT_KEY_LIFE_MAX ? overlap_ms : ROBOT_KEY_LIFE_MAX;
     key.ends_ms = context->stamp_ms + life_ms;
-    if (overlap_ms == 0 && catalog_level(context->txn) >= LEVEL_9) {
+    if (overlap_ms == 0 && !replays_below(context->txn, LEVEL_9)) {
         revoke_all(context->txn, keys, n);
         n = 0;
     }

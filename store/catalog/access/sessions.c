@@ -11,7 +11,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 /* The most old ids that one command removes: more than the one it adds, so that the table
@@ -25,7 +25,7 @@ bool catalog_session_has_ended(struct catalog_txn *txn, struct bytes session)
     /* Stamps never go back, so a session stays ended after its id has left the table. */
     return table_get(txn, TABLE_ENDED_SESSIONS, session, &value) == OK ||
            key_number(session, 0) < catalog_keys_forgotten(txn) ||
-           (catalog_level(txn) >= LEVEL_9 &&
+           (!replays_below(txn, LEVEL_9) &&
             key_number(session, 0) + SESSION_MOST_MS < catalog_last_stamp(txn));
 }
 

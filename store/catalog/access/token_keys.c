@@ -10,7 +10,7 @@
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 static struct table_key key_of_time(uint64_t made_ms)
@@ -92,7 +92,7 @@ static void delete_old(const struct command_context *context)
 {
     uint64_t kept_ms = newest_key(context->txn);
 
-    if (catalog_level(context->txn) >= LEVEL_9 && context->stamp_ms < kept_ms + TOKEN_KEY_LIFE_MS) {
+    if (!replays_below(context->txn, LEVEL_9) && context->stamp_ms < kept_ms + TOKEN_KEY_LIFE_MS) {
         kept_ms = context->stamp_ms > TOKEN_KEY_LIFE_MS ? context->stamp_ms - TOKEN_KEY_LIFE_MS : 0;
     }
     delete_before(context->txn, kept_ms);

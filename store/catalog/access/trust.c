@@ -14,6 +14,7 @@
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 static void rule_fields_pack(struct buffer *out, const struct trust_rule *rule)

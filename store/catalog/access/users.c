@@ -20,6 +20,7 @@
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 constexpr int USER_SALT_SIZE = 16;
@@ -144,7 +145,7 @@ static bool has_password(const struct user_fields *user)
 static void record_store(const struct command_context *context, const struct user_fields *user,
                          uint64_t since_ms, bool is_blocked)
 {
-    bool has_since = catalog_level(context->txn) >= ACCOUNT_LEVEL;
+    bool has_since = !replays_below(context->txn, ACCOUNT_LEVEL);
     struct buffer value;
 
     buffer_init(&value, 512 + USER_BINDINGS_MAX);
@@ -301,7 +302,7 @@ static bool has_login(struct catalog_txn *txn, const struct user_record *user)
 {
     struct bytes imported;
 
-    return catalog_level(txn) < LEVEL_6 ||
+    return replays_below(txn, LEVEL_6) ||
            !bytes_equal(user->hash, bytes_of(no_hash, sizeof no_hash)) ||
            catalog_imported(txn, user->name, &imported) == OK;
 }
@@ -461,7 +462,7 @@ void apply_user_put(const struct command_context *context, struct unpacker *body
         return;
     }
     buffer_init(&bindings, 2 * USER_BINDINGS_MAX);
-    if (catalog_level(context->txn) >= LEVEL_3) {
+    if (!replays_below(context->txn, LEVEL_3)) {
         has_room = rights_take(&user.bindings, is_new ? BYTES_NONE : old.bindings, "bindings",
                                &bindings, outcome);
         if (!is_new) {

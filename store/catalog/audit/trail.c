@@ -9,9 +9,9 @@
 #include "store/catalog/command.h"
 #include "store/catalog/events/event_log.h"
 #include "store/catalog/history_lifetimes.h"
-#include "store/catalog/level.h"
 #include "store/catalog/origins.h"
 #include "store/catalog/prune_marks.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 /* TABLE_AUDIT: number -> [number, time_ms, index, actor, kind, pipeline, subject, details,
@@ -72,7 +72,7 @@ struct change {
 static void append(const struct command_context *context, const char *kind, struct bytes pipeline,
                    struct bytes subject, const json_t *details, const struct change *change)
 {
-    bool has_from = catalog_level(context->txn) >= LEVEL_3;
+    bool has_from = !replays_below(context->txn, LEVEL_3);
     bool has_origin = has_from && context->origin.size > 0;
     uint64_t number = count_pruned(context->txn) + table_count(context->txn, TABLE_AUDIT) + 1;
     struct digest previous = digest_of_record(context->txn, number - 1);

@@ -9,7 +9,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/settings.h"
 #include "store/catalog/content/wanted_copies.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <string.h>
@@ -110,7 +110,7 @@ enum error bucket_record_check(const struct bucket_record *bucket, struct reason
 enum error bucket_level_check(struct catalog_txn *txn, const struct bucket_record *bucket,
                               struct reason *why)
 {
-    return bucket->encryption.size == 0 || catalog_level(txn) >= LEVEL_8
+    return bucket->encryption.size == 0 || !replays_below(txn, LEVEL_8)
                ? OK
                : fail(why, ERROR_INVALID,
                       "encryption requires feature level %u: upgrade all nodes first", LEVEL_8);

@@ -14,9 +14,9 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/replication.h"
 #include "store/catalog/content/settings.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -433,7 +433,7 @@ void apply_bucket_adopt(const struct command_context *context, struct unpacker *
     }
     if (catalog_blob_is_lost(txn, &blob)) {
         object_retire(txn, &digest, &blob, context->stamp_ms);
-        if (catalog_level(txn) >= LEVEL_8) { /* It is in use again. */
+        if (!replays_below(txn, LEVEL_8)) { /* It is in use again. */
             object_unbury(txn, &(struct object_name){digest, OBJECT_ADOPTED});
         }
         blob_set_object(txn, &digest, OBJECT_ADOPTED, true);

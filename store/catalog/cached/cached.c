@@ -20,11 +20,11 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/remotes/public.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -143,7 +143,7 @@ static bool may_change(const struct acting *acting, struct bytes tag, const stru
         "the remote " BYTES_FMT
         " is frozen, so its tags are not updated until you lift the freeze (caisson remote %s)",
         BYTES_ARG(acting->remote.name),
-        catalog_level(acting->context.txn) >= LEVEL_7 ? "unfreeze" : "freeze --lift");
+        !replays_below(acting->context.txn, LEVEL_7) ? "unfreeze" : "freeze --lift");
     return false;
 }
 

@@ -29,9 +29,9 @@
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
 #include "store/catalog/mirrors/mirrored_tags.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
 
@@ -457,7 +457,7 @@ void evict_after_refusal(const struct command_context *context, struct outcome *
     struct catalog *catalog = context->txn->catalog;
     struct outcome settled = {.error = OK};
     struct quota_breach breach = {.size = 0};
-    bool is_old = catalog_level(context->txn) < LEVEL_7, is_in_vain = false, is_short;
+    bool is_old = replays_below(context->txn, LEVEL_7), is_in_vain = false, is_short;
     struct usage wanted;
     struct bytes glob;
 

@@ -15,10 +15,10 @@
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
 #include "store/catalog/matching.h"
 #include "store/catalog/mirrors/mirrored_tags.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
 
@@ -172,7 +172,7 @@ bool breach_can_be_repaired(const struct command_context *context,
     if (breach->short_bytes + breach->short_tags == 0) {
         return false;
     }
-    room = catalog_level(context->txn) >= LEVEL_7
+    room = !replays_below(context->txn, LEVEL_7)
                ? freeable_usage(context->txn, glob, NULL, context->now_ms)
                : evictable_usage(context->txn, glob);
     return room.bytes >= breach->short_bytes && room.tags >= breach->short_tags;

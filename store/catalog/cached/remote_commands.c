@@ -15,13 +15,13 @@
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
 #include "store/catalog/mirrors/mirrors.h"
 #include "store/catalog/mirrors/receipts.h"
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/public.h"
 #include "store/catalog/remotes/remote_settings.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 #include "store/catalog/virtuals/virtuals.h"
 
@@ -279,7 +279,7 @@ static bool has_no_mirror(struct catalog_txn *txn, struct bytes name, struct out
             outcome, ERROR_CONFLICT,
             "the mirror %s gets its images from " BYTES_FMT ": run `caisson mirror %s %s` first",
             buffer_string(&mirror), BYTES_ARG(name),
-            catalog_level(txn) >= LEVEL_7 ? "delete" : "remove", buffer_string(&mirror));
+            !replays_below(txn, LEVEL_7) ? "delete" : "remove", buffer_string(&mirror));
     }
     buffer_release(&mirror);
     return outcome->error == OK;

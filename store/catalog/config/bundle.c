@@ -11,6 +11,7 @@
 #include "store/catalog/catalog_state.h"
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 #include "store/catalog/undo.h"
 
@@ -106,7 +107,7 @@ enum error settings_check_seen(struct catalog_txn *txn, uint64_t seen, struct re
 
 void settings_see_change(const struct command_context *context, enum command_kind kind)
 {
-    if (changes_settings(kind, false) && catalog_level(context->txn) >= LEVEL_6) {
+    if (changes_settings(kind, false) && !replays_below(context->txn, LEVEL_6)) {
         number_put(context->txn, TABLE_META, SETTINGS_KEY, context->index);
     }
 }

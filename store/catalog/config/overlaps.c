@@ -6,9 +6,9 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/renames.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stage_rules.h"
 #include "store/catalog/table.h"
 #include "store/catalog/undo.h"
@@ -163,7 +163,7 @@ void overlaps_check(const struct command_context *context, struct outcome *outco
     struct catalog_txn *txn = context->txn;
     struct checking checking = {.txn = txn, .outcome = outcome};
 
-    if (may_change_overlaps(&txn->catalog->undo) && catalog_level(txn) >= LEVEL_7) {
+    if (may_change_overlaps(&txn->catalog->undo) && !replays_below(txn, LEVEL_7)) {
         catalog_overlaps(txn, check_visit, &checking);
         stage_rules_note_overlaps(txn, checking.has_overlaps);
     }

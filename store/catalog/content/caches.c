@@ -12,9 +12,9 @@
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/rules.h"
-#include "store/catalog/level.h"
 #include "store/catalog/matching.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stage_rules.h"
 #include "store/catalog/table.h"
 
@@ -69,7 +69,7 @@ bool cache_check_quota(struct catalog_txn *txn, struct bytes glob, uint64_t max_
     (void)outcome_fail(outcome, ERROR_BUSY,
                        BYTES_FMT " is a cache, which requires a size limit: set another size, or "
                                  "remove the cache (caisson cache %s)",
-                       BYTES_ARG(glob), catalog_level(txn) >= LEVEL_7 ? "delete" : "remove");
+                       BYTES_ARG(glob), !replays_below(txn, LEVEL_7) ? "delete" : "remove");
     return false;
 }
 

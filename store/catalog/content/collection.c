@@ -19,6 +19,7 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 /* TABLE_COLLECTION: "cluster" -> [grace_ms]; "collected" -> struct collected, as an array. */
@@ -443,7 +444,7 @@ void apply_collection_put(const struct command_context *context, struct unpacker
                            "a lease must last between one second and ten years");
         return;
     }
-    if (catalog_level(context->txn) >= LEVEL_10) {
+    if (!replays_below(context->txn, LEVEL_10)) {
         grace_changes_note(context, grace_ms);
     }
     buffer_init(&value, 32);

@@ -15,8 +15,8 @@
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/statistics/statistics.h"
 #include "store/catalog/table.h"
 #include "store/catalog/virtuals/owners.h"
@@ -124,7 +124,7 @@ void repository_end(struct catalog_txn *txn, struct bytes repository)
 {
     struct table_key key = key_of_name(repository);
 
-    if (catalog_level(txn) >= LEVEL_3 && catalog_repository_is_empty(txn, repository)) {
+    if (!replays_below(txn, LEVEL_3) && catalog_repository_is_empty(txn, repository)) {
         owners_see_end(txn, repository, command_stamp(txn));
         (void)table_delete(txn, TABLE_REPOSITORIES, table_key_view(&key));
         repository_pulls_move(txn, table_key_view(&key), BYTES_NONE);

@@ -7,9 +7,9 @@
 #include "store/catalog/content/object_names.h"
 #include "store/catalog/content/replication.h"
 #include "store/catalog/content/settings.h"
-#include "store/catalog/level.h"
 #include "store/catalog/members.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 /* Nothing is copied to a witness, so waiting for it would not help. The standby site is never
@@ -112,7 +112,7 @@ void blob_renew_object(struct catalog_txn *txn, const struct digest *digest, uin
     if (!catalog_has_bucket(txn) || catalog_blob(txn, digest, &blob) != OK) {
         return;
     }
-    if (catalog_level(txn) >= LEVEL_8
+    if (!replays_below(txn, LEVEL_8)
             ? blob.has_object || catalog_rewrite_due_ms(txn, digest, &blob) != 0
             : blob.has_object && blob.object == OBJECT_ADOPTED) {
         object_retire(txn, digest, &blob, time_ms);

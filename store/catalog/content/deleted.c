@@ -26,6 +26,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/origins.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
@@ -172,7 +173,7 @@ void deleted_note(const struct command_context *context, struct bytes repository
     struct bytes tag;
     struct buffer value;
 
-    if (catalog_level(context->txn) < LEVEL_6 ||
+    if (replays_below(context->txn, LEVEL_6) ||
         catalog_manifest(context->txn, repository, digest, &manifest) != OK) {
         return;
     }
@@ -455,7 +456,7 @@ static bool restore(const struct restoring *restoring, const struct digest *dige
                            RESTORE_DEPTH_MAX);
         return false;
     }
-    if ((restoring->depth > DEPTH_BEFORE && catalog_level(context->txn) < LEVEL_8) ||
+    if ((restoring->depth > DEPTH_BEFORE && replays_below(context->txn, LEVEL_8)) ||
         table_get(context->txn, TABLE_DELETED, table_key_view(&key), &value) != OK) {
         (void)outcome_fail(restoring->outcome, ERROR_MANIFEST_UNKNOWN,
                            "repository " BYTES_FMT
@@ -553,7 +554,7 @@ static void audit_restored(const struct restoring *restoring, const struct diges
     struct buffer object;
     json_t *after;
 
-    if (catalog_level(restoring->context->txn) < LEVEL_7) {
+    if (replays_below(restoring->context->txn, LEVEL_7)) {
         return;
     }
     digest_format(digest, text);
@@ -600,7 +601,7 @@ static uint64_t undelete_one(const struct restoring *restoring, struct bytes tag
             n = set_tags(restoring, buffer_view(&tags), digest);
             (void)table_delete(context->txn, TABLE_DELETED, table_key_view(&key));
             retired_end(context->txn, restoring->repository, digest); /* Also without a tag. */
-            if (catalog_level(context->txn) >= LEVEL_9) {
+            if (!replays_below(context->txn, LEVEL_9)) {
                 /* Otherwise a time limit below the undo period would delete it at once. */
                 untagged_renew(context->txn, restoring->repository, digest);
             }
@@ -616,7 +617,7 @@ void undelete_apply(const struct command_context *context, struct unpacker *body
                     struct outcome *outcome)
 {
     struct restoring restoring = {.context = context, .outcome = outcome};
-    size_t most = catalog_level(context->txn) >= LEVEL_7 ? UNDELETE_MAX : 1;
+    size_t most = !replays_below(context->txn, LEVEL_7) ? UNDELETE_MAX : 1;
     size_t n_fields = unpack_array(body), n = n_fields / 2;
     struct undeletion items[UNDELETE_MAX];
     uint64_t n_tags = 0;

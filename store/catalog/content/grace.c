@@ -29,6 +29,7 @@
 #include "store/catalog/content/slow_pushes.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
@@ -78,7 +79,7 @@ static uint64_t period_end(struct catalog_txn *txn, uint64_t period)
     uint64_t stamp_ms = period & ((1ull << CAUSE_SHIFT) - 1), latest_ms;
     enum grace_cause cause = cause_of(period);
 
-    if (period == 0 || catalog_level(txn) < LEVEL_10) {
+    if (period == 0 || replays_below(txn, LEVEL_10)) {
         return period;
     }
     if ((cause == GRACE_DELETION || cause == GRACE_UNDO) && stamp_ms <= catalog_released(txn)) {
@@ -159,7 +160,7 @@ static uint64_t unnamed_now(struct catalog_txn *txn, struct bytes repository,
 {
     struct blob_record blob;
 
-    return repository.size > 0 && catalog_level(txn) >= QUOTA_NAMED_LEVEL &&
+    return repository.size > 0 && !replays_below(txn, QUOTA_NAMED_LEVEL) &&
                    catalog_link(txn, repository, digest) == OK &&
                    catalog_blob(txn, digest, &blob) == OK
                ? blob.size
@@ -217,8 +218,8 @@ void grace_grant(struct catalog_txn *txn, struct bytes repository, const struct 
     if (until_ms > time_ms && !was_deletion) {
         cause = GRACE_PUSH; /* A deletion does not take back what a push was promised. */
     }
-    period = catalog_level(txn) >= LEVEL_10 ? period_make(cause, time_ms)
-                                            : time_ms + grace_granted_ms(&setting);
+    period = !replays_below(txn, LEVEL_10) ? period_make(cause, time_ms)
+                                           : time_ms + grace_granted_ms(&setting);
     period_put(txn, repository, digest, period, unnamed);
 }
 

@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "store/catalog/content/walk_budget.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include <string.h>
 
@@ -37,7 +37,7 @@ void image_cursor_open(struct image_cursor *cursor, struct catalog_txn *txn,
 void image_cursor_keep_old_limit(struct image_cursor *cursor, unsigned depth_max)
 {
     PRE(!cursor->has_started && depth_max <= IMAGE_DEPTH_MAX);
-    if (catalog_level(cursor->txn) < LEVEL_8) {
+    if (replays_below(cursor->txn, LEVEL_8)) {
         cursor->has_old_limit = true;
         cursor->depth_max = depth_max;
         cursor->flags |= IMAGE_EVERY_PATH;

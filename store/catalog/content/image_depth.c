@@ -4,7 +4,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 enum error image_check_depth(struct catalog_txn *txn, struct bytes repository,
                              const struct digest *root, struct reason *why)
@@ -14,7 +14,7 @@ enum error image_check_depth(struct catalog_txn *txn, struct bytes repository,
     struct digest_set seen_at[IMAGE_DEPTH_MAX + 1] = {};
     struct image_cursor cursor;
 
-    if (catalog_level(txn) < LEVEL_8) {
+    if (replays_below(txn, LEVEL_8)) {
         return OK;
     }
     image_cursor_open(&cursor, txn, repository, root, IMAGE_EVERY_PATH);

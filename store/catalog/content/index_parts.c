@@ -6,7 +6,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 
 #include <string.h>
@@ -85,10 +85,10 @@ static bool has_statement(const struct manifest_record *manifest)
 bool manifest_is_build_attestation(struct catalog_txn *txn, const struct manifest_record *manifest)
 {
     if (has_attestation_type(manifest)) {
-        return catalog_level(txn) >= LEVEL_8 && !manifest_is_runnable(manifest);
+        return !replays_below(txn, LEVEL_8) && !manifest_is_runnable(manifest);
     }
     return manifest->subject.algorithm == 0 && has_image_config(manifest) &&
-           !manifest_is_runnable(manifest) && catalog_level(txn) >= LEVEL_8 &&
+           !manifest_is_runnable(manifest) && !replays_below(txn, LEVEL_8) &&
            has_statement(manifest);
 }
 
@@ -127,7 +127,7 @@ static bool are_unrelated_images(struct catalog_txn *txn, struct bytes repositor
     struct reference reference;
     struct digest top = {};
 
-    if (catalog_level(txn) < LEVEL_8 || catalog_manifest(txn, repository, earlier, &first) != OK ||
+    if (replays_below(txn, LEVEL_8) || catalog_manifest(txn, repository, earlier, &first) != OK ||
         !manifest_is_runnable(&first) || catalog_manifest(txn, repository, later, &second) != OK) {
         return false;
     }
@@ -179,7 +179,7 @@ uint64_t tag_unchanged_since(struct catalog_txn *txn, struct bytes repository, s
         return 0;
     }
     since_ms = record.time_ms;
-    if (catalog_level(txn) < LEVEL_8) {
+    if (replays_below(txn, LEVEL_8)) {
         return since_ms;
     }
     INTERVAL_FOR_EACH_BACK (interval, txn, repository, tag, INTERVALS_MAX) {
@@ -206,7 +206,7 @@ bool tag_is_being_pushed(struct catalog_txn *txn, struct bytes repository, struc
 {
     struct tag_record record;
 
-    return catalog_level(txn) >= LEVEL_8 && tag_may_await_index(txn, repository, tag) &&
+    return !replays_below(txn, LEVEL_8) && tag_may_await_index(txn, repository, tag) &&
            catalog_tag(txn, repository, tag, &record) == OK && bytes_equal(record.actor, actor) &&
            stamp_age(txn, record.time_ms, now_ms) <= PART_MS;
 }
@@ -273,7 +273,7 @@ void tag_forget_parts(const struct command_context *context, struct bytes reposi
 {
     struct tag_interval now;
 
-    if (catalog_level(context->txn) >= LEVEL_8 &&
+    if (!replays_below(context->txn, LEVEL_8) &&
         catalog_tag_interval(context->txn, repository, tag, &now) == OK &&
         now.from_ms == context->stamp_ms) {
         for (size_t n = count_parts(context->txn, repository, tag, &now); n > 0; n--) {

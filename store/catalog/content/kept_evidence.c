@@ -14,7 +14,7 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 /* TABLE_EVIDENCE: "k", subject, "d", evidence, id of the scope -> [evidence, scope, [layer]]. Each
@@ -244,7 +244,7 @@ static void keep(struct catalog_txn *txn, struct bytes repository, const struct 
     struct blob_record blob;
     struct buffer memory;
 
-    if (catalog_level(txn) < LEVEL_9 || catalog_blob(txn, subject, &blob) != OK) {
+    if (replays_below(txn, LEVEL_9) || catalog_blob(txn, subject, &blob) != OK) {
         return;
     }
     scope = result_scope_of(txn, repository, &memory);

@@ -19,8 +19,8 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tag_expiries.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
 
@@ -370,7 +370,7 @@ static void audit_lease(const struct command_context *context, const struct leas
     struct bytes value;
     struct lease before = *lease;
 
-    if (catalog_level(context->txn) < LEVEL_4 ||
+    if (replays_below(context->txn, LEVEL_4) ||
         table_get(context->txn, TABLE_LEASES, table_key_view(&key), &value) != OK) {
         return;
     }
@@ -475,7 +475,7 @@ void apply_lease_put(const struct command_context *context, struct unpacker *bod
                      struct outcome *outcome)
 {
     struct lease lease = {.until_ms = 0};
-    bool can_extend = catalog_level(context->txn) >= LEVEL_7, only_extends = false;
+    bool can_extend = !replays_below(context->txn, LEVEL_7), only_extends = false;
 
     if (lease_unpack(body, &lease, can_extend ? &only_extends : NULL, outcome)) {
         (void)lease_take(context, lease, only_extends, outcome);

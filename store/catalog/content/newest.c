@@ -13,6 +13,7 @@
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>
@@ -245,7 +246,7 @@ static void order_put(struct catalog_txn *txn, struct bytes repository, struct b
 void newest_add(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
                 uint64_t since_ms)
 {
-    if (catalog_level(txn) >= LEVEL_6) {
+    if (!replays_below(txn, LEVEL_6)) {
         order_put(txn, repository, tag, since_ms);
     }
 }
@@ -256,7 +257,7 @@ void newest_remove(struct catalog_txn *txn, struct bytes repository, struct byte
     struct table_key key = tag_key(repository, since_ms, tag);
     uint64_t before_ms;
 
-    if (catalog_level(txn) < LEVEL_6) {
+    if (replays_below(txn, LEVEL_6)) {
         return;
     }
     before_ms = newest_time(txn, repository);

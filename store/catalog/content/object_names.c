@@ -20,7 +20,7 @@
 #include "store/catalog/content/bucket_record.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #define BEGUN       BYTES_LITERAL("begun")
@@ -207,7 +207,7 @@ void object_retire(struct catalog_txn *txn, const struct digest *digest,
     object_fault_delete(txn, &object.name);
     if (blob->object != OBJECT_ADOPTED || bucket.deletes_adopted) {
         object_bury(txn, &object);
-    } else if (catalog_level(txn) >= LEVEL_8) {
+    } else if (!replays_below(txn, LEVEL_8)) {
         leave_unused(txn, &object);
     }
 }

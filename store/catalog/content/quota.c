@@ -25,6 +25,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/matching.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>
@@ -245,7 +246,7 @@ void usage_add(struct catalog_txn *txn, struct bytes repository, int64_t bytes, 
 {
     struct usage_change *sum;
 
-    if (catalog_level(txn) < QUOTA_NAMED_LEVEL) {
+    if (replays_below(txn, QUOTA_NAMED_LEVEL)) {
         change_all(txn, repository, &(struct usage_change){.bytes = bytes, .tags = tags});
         return;
     }
@@ -270,7 +271,7 @@ unsigned quota_level(void)
 
 static const char *verb_to_raise(struct catalog_txn *txn)
 {
-    return catalog_level(txn) >= LEVEL_7 ? "update" : "set";
+    return !replays_below(txn, LEVEL_7) ? "update" : "set";
 }
 
 enum error quota_refuse_bytes(struct catalog_txn *txn, struct bytes glob, const struct quota *quota,
@@ -340,7 +341,7 @@ static void settle(struct catalog_txn *txn)
 void quota_check(const struct command_context *context, quota_evict evict, struct outcome *outcome)
 {
     struct catalog_txn *txn = context->txn;
-    bool is_old = catalog_level(txn) < QUOTA_NAMED_LEVEL, is_over = false;
+    bool is_old = replays_below(txn, QUOTA_NAMED_LEVEL), is_over = false;
 
     settle(txn);
     for (struct quota_breach *breach = txn->catalog->breaches; breach != NULL && !is_over;
@@ -365,7 +366,7 @@ void quota_check(const struct command_context *context, quota_evict evict, struc
             continue;
         }
         breach->is_refused = true;
-        is_over = breach->short_bytes + breach->short_tags == 0 || catalog_level(txn) < LEVEL_7;
+        is_over = breach->short_bytes + breach->short_tags == 0 || replays_below(txn, LEVEL_7);
     }
 }
 

@@ -29,6 +29,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stage_rules.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/statistics/statistics.h"
@@ -176,7 +177,7 @@ static bool is_small(struct catalog_txn *txn, struct bytes repository)
     for (size_t i = 0; i < MOVED_N; i++) {
         count_rows(txn, moved[i].table, repository, &n);
     }
-    if (catalog_level(txn) >= LEVEL_7) { /* Each tag has its present interval. */
+    if (!replays_below(txn, LEVEL_7)) { /* Each tag has its present interval. */
         count_rows(txn, TABLE_TAGS, repository, &n);
         return n <= RENAME_RECORDS_MAX;
     }
@@ -344,7 +345,7 @@ static bool keeps_deny_rules(struct catalog_txn *txn, struct bytes from, struct 
 {
     struct reason why;
 
-    if (catalog_level(txn) >= LEVEL_9 && deny_rules_check_rename(txn, from, to, &why) != OK) {
+    if (!replays_below(txn, LEVEL_9) && deny_rules_check_rename(txn, from, to, &why) != OK) {
         (void)outcome_fail(outcome, ERROR_DENIED, "%s", why.text);
     }
     return outcome->error == OK;
@@ -420,7 +421,7 @@ static bool may_move(const struct command_context *context, struct bytes reposit
                            BYTES_FMT " is too large to rename: delete images that are not needed "
                                      "and wait for garbage collection, or copy it (caisson %s)",
                            BYTES_ARG(repository),
-                           catalog_level(context->txn) >= LEVEL_7 ? "image import" : "import");
+                           !replays_below(context->txn, LEVEL_7) ? "image import" : "import");
     }
     return outcome->error == OK;
 }
@@ -478,7 +479,7 @@ void apply_repository_rename(const struct command_context *context, struct unpac
     /* From LEVEL_7 on, the first 5,000 history records (HISTORY_MOVE_MAX) move with the
      * rename, and the rest follow in further log entries. */
     history_move_begin(context, from, to,
-                       catalog_level(context->txn) >= LEVEL_7 ? HISTORY_MOVE_MAX : SIZE_MAX);
+                       !replays_below(context->txn, LEVEL_7) ? HISTORY_MOVE_MAX : SIZE_MAX);
     newest_rename(context->txn, from, to);
     users_rename(context->txn, from, to);
     if (alias_ms > 0) {

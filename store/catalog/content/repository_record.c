@@ -6,7 +6,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/pack.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 enum error catalog_repository(struct catalog_txn *txn, struct bytes repository,
@@ -62,7 +62,7 @@ void repository_enter(struct catalog_txn *txn, struct bytes repository, uint64_t
     enum error error = catalog_repository(txn, repository, &record);
 
     CHECK(error == OK);
-    if (catalog_level(txn) >= LEVEL_7) {
+    if (!replays_below(txn, LEVEL_7)) {
         record.entered_ms = time_ms;
         repository_store(txn, repository, &record);
     }

@@ -5,8 +5,8 @@
 #include "base/error.h"
 #include "base/pack.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stage_rules.h"
 #include "store/catalog/table.h"
 
@@ -38,7 +38,7 @@ void result_scopes_rename(struct catalog_txn *txn, struct bytes from, struct byt
     struct table_key key = rename_key(from, number);
     struct buffer value;
 
-    if (catalog_level(txn) < LEVEL_9) {
+    if (replays_below(txn, LEVEL_9)) {
         return;
     }
     buffer_init(&value, NAME_MAX_SIZE + 32);

@@ -16,7 +16,7 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
@@ -102,7 +102,7 @@ enum error tag_retire(const struct command_context *context, struct bytes reposi
     deleted_note(context, repository, &digest);
     error = tag_clear(context, repository, tag);
     CHECK(error == OK);
-    if (catalog_level(context->txn) >= LEVEL_9 &&
+    if (!replays_below(context->txn, LEVEL_9) &&
         untagged_since(context->txn, repository, &digest) == 0 &&
         context->now_ms + undo_ms > undo_of_tags_until(context->txn, repository, &digest)) {
         struct table_key key = tags_key(repository, &digest);
@@ -226,7 +226,7 @@ static void retire_attachments(const struct command_context *context, struct byt
 static void retire_relative(const struct command_context *context, struct bytes repository,
                             const struct digest *digest)
 {
-    if (catalog_level(context->txn) >= LEVEL_9) {
+    if (!replays_below(context->txn, LEVEL_9)) {
         if (retired_until(context->txn, repository, digest) > context->stamp_ms) {
             return;
         }

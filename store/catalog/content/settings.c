@@ -13,11 +13,11 @@
 #include "store/catalog/content/caches.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/newcomers.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 /* Before the pattern in a key, because LMDB does not allow empty keys. */
@@ -206,7 +206,7 @@ void apply_settings_put(const struct command_context *context, struct unpacker *
                         struct outcome *outcome)
 {
     struct unpacker ahead = *body;
-    bool has_store = unpack_array(&ahead) == 4 && catalog_level(context->txn) >= LEVEL_7;
+    bool has_store = unpack_array(&ahead) == 4 && !replays_below(context->txn, LEVEL_7);
     uint64_t copies, quorum, store;
     struct table_key key;
     struct buffer value;

@@ -3,7 +3,7 @@
 #include "base/bytes.h"
 #include "base/pack.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 void tag_date_pack(struct buffer *out, struct tag_date date)
 {
@@ -23,7 +23,7 @@ struct tag_date tag_date_unpack(struct unpacker *in)
 struct tag_date tag_date_settle(const struct command_context *context, struct tag_date date,
                                 bool is_moved)
 {
-    if (date.ms == 0 || date.ms >= context->stamp_ms || catalog_level(context->txn) < LEVEL_7) {
+    if (date.ms == 0 || date.ms >= context->stamp_ms || replays_below(context->txn, LEVEL_7)) {
         return TAG_DATE_NONE;
     }
     date.is_loose = date.is_loose || is_moved || date.ms == TAG_DATE_UNKNOWN;

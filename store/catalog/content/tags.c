@@ -20,9 +20,9 @@
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/events/event_log.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stage_rules.h"
 #include "store/catalog/table.h"
 
@@ -129,7 +129,7 @@ void tag_push_note(const struct command_context *context, struct bytes repositor
     struct table_key key = key_of_names(repository, tag);
     struct tag_record record;
 
-    if (catalog_level(context->txn) >= LEVEL_6 &&
+    if (!replays_below(context->txn, LEVEL_6) &&
         catalog_tag(context->txn, repository, tag, &record) == OK &&
         record.time_ms != context->stamp_ms) {
         number_put(context->txn, TABLE_TAG_PUSHES, table_key_view(&key), context->stamp_ms);
@@ -222,7 +222,7 @@ static void interval_close(const struct command_context *context, struct bytes r
     interval.to_ms = context->stamp_ms;
     interval.to_actor = context->actor;
     interval.to_promotion = context->promotion;
-    if (date.ms != record->time_ms && catalog_level(context->txn) >= LEVEL_7) {
+    if (date.ms != record->time_ms && !replays_below(context->txn, LEVEL_7)) {
         interval.date = date;
     }
     interval_put(context->txn, repository, tag, &interval);

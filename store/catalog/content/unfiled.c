@@ -6,10 +6,10 @@
 #include "base/error.h"
 #include "base/pack.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
 #include "store/catalog/members.h"
 #include "store/catalog/newcomers.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 /* TABLE_UNFILED: digest -> the content.
@@ -82,7 +82,7 @@ struct bytes unfiled_unpack(struct catalog_txn *txn, struct unpacker *in,
     struct bytes content = unpack_bin(in, UNFILED_SIZE_MAX);
 
     if (unpack_status(in) == OK &&
-        (catalog_level(txn) < LEVEL_7 || size == 0 || content.size != size ||
+        (replays_below(txn, LEVEL_7) || size == 0 || content.size != size ||
          digest->algorithm == 0 || !has_digest(content, digest))) {
         in->error = ERROR_INVALID;
     }

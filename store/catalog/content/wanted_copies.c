@@ -27,9 +27,9 @@
 #include "store/catalog/content/replication.h"
 #include "store/catalog/content/settings.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #define COPIES_CURSOR_KEY BYTES_LITERAL("copies-cursor")
@@ -286,7 +286,7 @@ static bool is_counted(struct catalog_txn *txn, const struct digest *digest)
     return table_count(txn, TABLE_REMOTES) > 0 || table_count(txn, TABLE_CACHES) > 0 ||
            table_first_key(replication_setting_cursor(txn), &pattern) ||
            catalog_settings_name_bucket(txn) ||
-           (catalog_level(txn) >= LEVEL_5 && catalog_blob(txn, digest, &blob) == OK &&
+           (!replays_below(txn, LEVEL_5) && catalog_blob(txn, digest, &blob) == OK &&
             blob.is_replaceable);
 }
 
@@ -299,7 +299,7 @@ void copies_user_add(struct catalog_txn *txn, struct bytes repository, const str
     if (!is_counted(txn, digest)) {
         return;
     }
-    if (catalog_level(txn) >= LEVEL_5) {
+    if (!replays_below(txn, LEVEL_5)) {
         count_added(txn, digest, repository);
     } else {
         count_for_users(txn, digest, repository, &checked);
@@ -323,7 +323,7 @@ void copies_user_remove(struct catalog_txn *txn, struct bytes repository,
     if (!is_counted(txn, digest)) {
         return;
     }
-    if (catalog_level(txn) >= LEVEL_5) {
+    if (!replays_below(txn, LEVEL_5)) {
         count_removed(txn, digest, repository);
     } else {
         count_for_users(txn, digest, BYTES_NONE, &checked);
@@ -349,7 +349,7 @@ struct user_renaming copies_renaming_of(struct catalog_txn *txn, struct bytes fr
     struct replication_setting cluster;
 
     catalog_setting(txn, BYTES_NONE, &cluster);
-    renaming.is_plain = catalog_level(txn) >= LEVEL_5 && copies > 0 &&
+    renaming.is_plain = !replays_below(txn, LEVEL_5) && copies > 0 &&
                         copies == plain_copies(txn, to);
     renaming.copies = copies == cluster.copies ? 0 : copies;
     return renaming;
@@ -405,7 +405,7 @@ void copies_reserve(struct catalog_txn *txn, struct bytes holder, const struct d
     struct table_key key = reserved_prefix(digest), by_holder = holder_prefix(holder);
     unsigned checked = 0;
 
-    PRE(copies > 0 && copies <= COPIES_MAX && catalog_level(txn) >= LEVEL_8);
+    PRE(copies > 0 && copies <= COPIES_MAX && !replays_below(txn, LEVEL_8));
     table_key_add(&key, holder);
     table_key_add_digest(&by_holder, digest);
     if (copies > number_get(txn, TABLE_USERS_OF, table_key_view(&key))) {

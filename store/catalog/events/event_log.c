@@ -6,7 +6,7 @@
 #include "base/error.h"
 #include "base/pack.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <string.h>
@@ -139,7 +139,7 @@ void event_log_add_tag(const struct command_context *context, struct bytes repos
 {
     struct buffer record;
 
-    if (catalog_level(context->txn) < LEVEL_7) {
+    if (replays_below(context->txn, LEVEL_7)) {
         return;
     }
     buffer_init(&record, RECORD_MAX);
@@ -158,7 +158,7 @@ void event_log_add_audit(const struct command_context *context, uint64_t audit, 
 {
     struct buffer record;
 
-    if (catalog_level(context->txn) < LEVEL_7 || !event_log_takes(action)) {
+    if (replays_below(context->txn, LEVEL_7) || !event_log_takes(action)) {
         return;
     }
     buffer_init(&record, RECORD_MAX);

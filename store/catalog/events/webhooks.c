@@ -14,8 +14,8 @@
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
 #include "store/catalog/events/webhook_states.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <string.h>
@@ -310,11 +310,11 @@ void apply_webhook_put(const struct command_context *context, struct unpacker *b
 
     unpack_array_of(body, 2);
     record.name = unpack_string(body, SIZE_MAX);
-    settings_unpack(body, catalog_level(context->txn) >= LEVEL_8, &record);
+    settings_unpack(body, !replays_below(context->txn, LEVEL_8), &record);
     if (!body_check(body, outcome)) {
         return;
     }
-    if (record.format == WEBHOOK_JSON && catalog_level(context->txn) < LEVEL_11) {
+    if (record.format == WEBHOOK_JSON && replays_below(context->txn, LEVEL_11)) {
         record.format = WEBHOOK_FORMAT_N; /* Older members refuse it as unknown. */
     }
     if (webhook_check(&record, &why) != OK) {

@@ -44,6 +44,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/origins.h"
 #include "store/catalog/record_size.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/resolution.h"
 #include "store/catalog/scans/scans.h"
 #include "store/catalog/stamps.h"
@@ -406,7 +407,7 @@ static struct command_context try_row(struct catalog_txn *txn, const struct enve
 
     state->stamp_ms = stamp_next(txn, state->stamp_ms, entry->time_ms);
     context.stamp_ms = state->stamp_ms;
-    context.now_ms = catalog_level(txn) >= LEVEL_9 ? entry->time_ms : state->stamp_ms;
+    context.now_ms = !replays_below(txn, LEVEL_9) ? entry->time_ms : state->stamp_ms;
     unpack_start(&body, envelope->body);
     undo_begin(&txn->catalog->undo);
     quota_forget(txn->catalog);

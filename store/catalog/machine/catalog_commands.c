@@ -6,6 +6,7 @@
 #include "store/catalog/content/quota.h"
 #include "store/catalog/level.h"
 #include "store/catalog/machine/catalog.h"
+#include "store/catalog/replay.h"
 
 const struct command_row catalog_commands[] = {
     {COMMAND_CLUSTER_CREATE, "cluster.create", apply_cluster_create},

@@ -17,6 +17,7 @@
 #include "store/catalog/remotes/mirror_settings.h"
 #include "store/catalog/remotes/remote_settings.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 /* --- records ---------------------------------------------------------------------------------- */
@@ -154,7 +155,7 @@ static void put(const struct command_context *context, struct bytes name, struct
     struct mirror_record old;
     struct buffer value;
 
-    if (settings->from.size > 0 && catalog_level(context->txn) < LEVEL_7) {
+    if (settings->from.size > 0 && replays_below(context->txn, LEVEL_7)) {
         (void)outcome_fail(outcome, ERROR_INVALID,
                            "tags: from requires a newer version on all nodes");
         return;

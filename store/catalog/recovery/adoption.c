@@ -15,6 +15,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/members.h"
 #include "store/catalog/recovery/note.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #define ADOPTED_KEY BYTES_LITERAL("adopted") /* In TABLE_META: a time. */

@@ -11,6 +11,7 @@
 #include "store/catalog/name.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/replay.h"
 
 #include <string.h>
 

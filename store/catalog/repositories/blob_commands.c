@@ -16,9 +16,9 @@
 #include "store/catalog/content/grace.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/unfiled.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -310,7 +310,7 @@ void apply_blob_release(const struct command_context *context, struct unpacker *
                         struct outcome *outcome)
 {
     struct unpacker digests = *body;
-    bool has_evidence = unpack_array(&digests) == 3 && catalog_level(context->txn) >= LEVEL_8;
+    bool has_evidence = unpack_array(&digests) == 3 && !replays_below(context->txn, LEVEL_8);
     struct copy_evidence evidence;
     struct digest digest;
     uint64_t member;

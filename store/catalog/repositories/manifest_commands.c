@@ -28,9 +28,9 @@
 #include "store/catalog/content/unfiled.h"
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
@@ -101,7 +101,7 @@ struct put_body {
 static void put_body_unpack(struct catalog_txn *txn, struct unpacker *in, struct put_body *put)
 {
     size_t n = unpack_array(in), i;
-    bool has_date = (n == 16 || n == 17) && catalog_level(txn) >= LEVEL_7;
+    bool has_date = (n == 16 || n == 17) && !replays_below(txn, LEVEL_7);
     bool has_content = n == 15 || n == 17;
 
     if (n != 14 && n != 15 && !has_date && unpack_status(in) == OK) {
@@ -287,7 +287,7 @@ static bool put_size_check(struct catalog_txn *txn, const struct put_body *put,
 static bool put_copies_check(const struct command_context *context, const struct put_body *put,
                              struct outcome *outcome)
 {
-    if (put->facts.size > OBJECT_SMALL_MAX && catalog_level(context->txn) >= LEVEL_8) {
+    if (put->facts.size > OBJECT_SMALL_MAX && !replays_below(context->txn, LEVEL_8)) {
         blob_renew_object(context->txn, &put->digest, context->stamp_ms);
     }
     return write_quorum_check(context->txn, put->repository, &put->digest, &put->claim, outcome);
@@ -413,7 +413,7 @@ void apply_manifest_delete(const struct command_context *context, struct unpacke
     struct bytes repository;
     struct digest digest;
     uint64_t untagged_ms =
-        delete_body_unpack(body, catalog_level(context->txn) >= LEVEL_10, &repository, &digest);
+        delete_body_unpack(body, !replays_below(context->txn, LEVEL_10), &repository, &digest);
     enum error error;
     bool is_last;
 
@@ -437,7 +437,7 @@ void apply_manifest_delete(const struct command_context *context, struct unpacke
     if (!leases_check(context, repository, &digest, outcome)) {
         return;
     }
-    if (catalog_level(context->txn) >= LEVEL_3 &&
+    if (!replays_below(context->txn, LEVEL_3) &&
         catalog_is_referred(context->txn, repository, &digest)) {
         (void)outcome_fail(outcome, ERROR_BUSY,
                            "an index in " BYTES_FMT

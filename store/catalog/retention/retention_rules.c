@@ -21,6 +21,7 @@
 #include "store/catalog/content/rules.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
 
@@ -489,7 +490,7 @@ static enum error check_cluster(struct catalog_txn *txn, const struct retention_
 {
     struct bytes present;
 
-    if (has_additions(rule) && catalog_level(txn) < LEVEL_7) {
+    if (has_additions(rule) && replays_below(txn, LEVEL_7)) {
         return fail(why, ERROR_UNSUPPORTED,
                     "a rule can select kinds and count images only after all nodes are upgraded");
     }
@@ -556,7 +557,7 @@ void apply_retention_rule_put(const struct command_context *context, struct unpa
     CHECK(buffer_status(&value) == OK);
     table_put(context->txn, TABLE_RETENTION_RULES, rule.name, buffer_view(&value));
     buffer_release(&value);
-    if (is_shorter && catalog_level(context->txn) >= LEVEL_10) {
+    if (is_shorter && !replays_below(context->txn, LEVEL_10)) {
         shorten_undo(context->txn, rule.name);
     }
 }

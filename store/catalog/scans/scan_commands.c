@@ -11,8 +11,8 @@
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/grace.h"
 #include "store/catalog/content/holders.h"
-#include "store/catalog/level.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
 
@@ -396,7 +396,7 @@ bool scan_record_has_news(struct unpacker body, struct digest *digest, struct by
 void apply_scan_record(const struct command_context *context, struct unpacker *body,
                        struct outcome *outcome)
 {
-    enum part last = catalog_level(context->txn) >= LEVEL_8 ? PART_EXCERPT : PART_FAILURE;
+    enum part last = !replays_below(context->txn, LEVEL_8) ? PART_EXCERPT : PART_FAILURE;
     struct bytes scanner;
     struct digest digest;
     uint64_t part;

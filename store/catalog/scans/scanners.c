@@ -22,6 +22,7 @@
 #include "store/catalog/content/rules.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/scans/scans.h"
 #include "store/catalog/table.h"
 
@@ -340,7 +341,7 @@ static void scanner_replace(const struct command_context *context, struct scanne
                            SCAN_ENDS_MAX);
         return;
     }
-    if (catalog_level(txn) >= LEVEL_8) {
+    if (!replays_below(txn, LEVEL_8)) {
         carry_state(&old, context->stamp_ms, record);
     }
     record->revision = old.revision < context->index ? context->index : old.revision + 1;

@@ -12,8 +12,8 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
@@ -136,7 +136,7 @@ static void step_add(const struct command_context *context, const struct statist
 
 void statistics_add(const struct command_context *context, const struct figure *figure)
 {
-    if (catalog_level(context->txn) >= LEVEL_7) {
+    if (!replays_below(context->txn, LEVEL_7)) {
         step_add(context, &statistics_hours, figure);
         step_add(context, &statistics_days, figure);
     }

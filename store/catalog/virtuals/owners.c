@@ -17,6 +17,7 @@
 #include "store/catalog/remotes/known_settings.h"
 #include "store/catalog/remotes/remote_settings.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 #include "store/catalog/virtuals/virtuals.h"
 
@@ -365,7 +366,7 @@ static enum error refuse_taken(struct catalog_txn *txn, const struct way *way,
     const struct virtual_record *record = &way->record;
     struct bytes member = record->members[way->member].name,
                  theirs = record->members[owner->member].name;
-    bool is_old = catalog_level(txn) < LEVEL_7;
+    bool is_old = replays_below(txn, LEVEL_7);
 
     return fail(why, ERROR_NAME_TAKEN,
                 BYTES_FMT

@@ -10,6 +10,7 @@
 #include "store/catalog/content/collection.h"
 #include "store/catalog/level.h"
 #include "store/catalog/members.h"
+#include "store/catalog/replay.h"
 #include "tests/sim/world/bucket.h"
 #include "tests/sim/world/client_private.h"
 #include "tests/sim/world/identities.h"

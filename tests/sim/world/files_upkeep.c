@@ -16,6 +16,7 @@
 #include "store/catalog/content/settings.h"
 #include "store/catalog/level.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/blob_commands.h"
 #include "store/catalog/table.h"
 #include "tests/sim/world/bucket.h"

@@ -10,6 +10,7 @@
 #include "store/catalog/access/providers.h"
 #include "store/catalog/access/trust.h"
 #include "store/catalog/access/users.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/certificates.h"
 

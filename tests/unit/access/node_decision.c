@@ -10,6 +10,7 @@
 #include "store/catalog/access/groups.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/catalog_fixture.h"
 
 #include <time.h>

@@ -10,6 +10,7 @@
 #include "store/catalog/access/external_identities.h"
 #include "store/catalog/access/groups.h"
 #include "store/catalog/access/mappings.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/access_fixture.h"
 #include "tests/lib/small_server.h"
 

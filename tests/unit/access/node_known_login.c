@@ -11,6 +11,7 @@
 #include "node/core/worker.h"
 #include "store/catalog/access/robots.h"
 #include "store/catalog/access/users.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/catalog_fixture.h"
 
 constexpr uint64_t DAY = 24 * 3600 * 1000;

@@ -18,6 +18,7 @@
 #include "store/catalog/access/token_keys.h"
 #include "store/catalog/access/trust.h"
 #include "store/catalog/config/bundle.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/next_command.h"
 
 #include <string.h>

@@ -6,6 +6,7 @@
 #include "store/catalog/access/imported.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/access/sessions.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/next_command.h"
 
 #include <string.h>

@@ -5,6 +5,7 @@
 #include "store/catalog/access/keys.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/audit/transfers.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/next_command.h"
 

@@ -6,7 +6,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/renames.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/catalog_fixture.h"
 
 constexpr unsigned ROUNDS = 400;

@@ -2,6 +2,7 @@
 
 #include "store/catalog/access/external_identities.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 
 #include "base/pack.h"
 #include "store/catalog/access/auth_context.h"

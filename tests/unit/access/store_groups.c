@@ -7,6 +7,7 @@
 #include "store/catalog/access/deny_rules.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/next_command.h"
 

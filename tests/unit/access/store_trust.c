@@ -8,7 +8,7 @@
 #include "store/catalog/access/users.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fixture.h"
 

@@ -11,7 +11,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/promotion_fixture.h"
 #include "tests/lib/retention_fixture.h"
 

@@ -10,6 +10,7 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/machine/catalog_snapshot.h"
 #include "store/catalog/recovery/adoption.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "tests/lib/catalog_fixture.h"
 

@@ -1,6 +1,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "store/catalog/access/known_keys.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/catalog_fixture.h"
 
 static const uint8_t ours[KNOWN_KEY_SIZE] = {1}, theirs[KNOWN_KEY_SIZE] = {2};

@@ -7,6 +7,7 @@
 #include "store/catalog/access/providers.h"
 #include "store/catalog/changes.h"
 #include "store/catalog/content/quota.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/catalog_fuzz.h"
 

@@ -8,6 +8,7 @@
 #include "store/catalog/content/rules.h"
 #include "store/catalog/matching.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stage_rules.h"
 #include "tests/lib/catalog_fixture.h"
 

@@ -9,7 +9,7 @@
 #include "promotion/record/signing_key.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/table.h"
 #include "tests/lib/gate_query.h"

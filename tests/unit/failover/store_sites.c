@@ -12,6 +12,7 @@
 #include "store/catalog/machine/catalog.h"
 #include "store/catalog/newcomers.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/site_fixture.h"
 
 #include <string.h>

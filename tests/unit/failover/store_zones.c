@@ -6,6 +6,7 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/replication.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/site_fixture.h"
 
 #include <string.h>

@@ -10,6 +10,7 @@
 #include "promotion/pipelines/pipeline_parse.h"
 #include "promotion/policy/pipeline.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/test.h"
 
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 #include "promotion/evidence/facts.h"
 #include "promotion/evidence/refusal.h"
 #include "promotion/record/signed_results.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/gate_query.h"
 
 #define PUSH(...) query_push(fixture, (struct query_manifest){__VA_ARGS__})

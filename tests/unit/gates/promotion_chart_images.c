@@ -5,6 +5,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/releases/presence.h"
 #include "store/catalog/content/artifact_kind.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/gate_fixture.h"
 #include "tests/lib/gate_query.h"
 #include "tests/lib/promotion_fixture.h"

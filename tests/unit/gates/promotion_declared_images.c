@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "promotion/retention/protection.h"
 #include "store/catalog/content/artifact_kind.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/promotion_fixture.h"
 #include "tests/lib/release_story.h"
 

@@ -8,6 +8,7 @@
 #include "promotion/gates/fact_summary.h"
 #include "promotion/record/findings.h"
 #include "promotion/record/signed_results.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/gate_query.h"
 
 #define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)

@@ -7,7 +7,7 @@
 #include "promotion/record/findings.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "tests/lib/finding_fixture.h"
 

@@ -9,6 +9,7 @@
 #include "promotion/record/findings.h"
 #include "promotion/record/statuses.h"
 #include "store/catalog/content/artifact_kind.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/audit_fixture.h"
 #include "tests/lib/registry_scan_fixture.h"
 #include "tests/lib/set_fixture.h"

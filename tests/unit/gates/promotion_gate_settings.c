@@ -5,6 +5,7 @@
 #include "promotion/gates/gate_kinds.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/views/shortfalls.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/gate_query.h"
 
 #include <stdlib.h>

@@ -3,7 +3,7 @@
 #include "base/error.h"
 #include "promotion/gates/gates.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "tests/lib/finding_fixture.h"
 

@@ -3,6 +3,7 @@
 #include "base/json.h"
 #include "base/text/letters.h"
 #include "promotion/views/view.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/finding_fixture.h"
 
 #define REMEDY "; add one to identities if it may sign"

@@ -6,7 +6,7 @@
 #include "promotion/scans/scan_wanted.h"
 #include "promotion/views/shortfalls.h"
 #include "store/catalog/content/artifact_kind.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/registry_scan_fixture.h"
 
 /* The gate "vulnerabilities" with the results of the registry's own scanners. */

@@ -11,6 +11,7 @@
 #include "store/catalog/content/collection.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/renames.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/finding_fixture.h"
 #include "tests/lib/seeds.h"
 

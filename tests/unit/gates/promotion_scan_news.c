@@ -5,7 +5,7 @@
 #include "promotion/lifecycle/watch.h"
 #include "promotion/scans/scan_marks.h"
 #include "store/catalog/audit/trail.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 #include "tests/lib/registry_scan_fixture.h"
 

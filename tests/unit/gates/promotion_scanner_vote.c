@@ -5,7 +5,7 @@
 #include "promotion/changes/scanner_vote.h"
 #include "promotion/lifecycle/commands.h"
 #include "promotion/policy/policy_change.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
 #include "tests/lib/promotion_fixture.h"

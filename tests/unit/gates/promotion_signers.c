@@ -4,7 +4,7 @@
 #include "promotion/evidence/facts.h"
 #include "promotion/record/findings.h"
 #include "promotion/record/signed_results.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/gate_query.h"
 #include "tests/lib/quoted_json.h"
 

@@ -2,7 +2,7 @@
 
 #include "promotion/evidence/payload.h"
 #include "promotion/record/signed_results.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/evidence_fixture.h"
 #include "tests/lib/gate_query.h"
 

@@ -2,6 +2,7 @@
 
 #include "promotion/evaluation/webhook.h"
 #include "promotion/gates/webhook.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/audit_fixture.h"
 #include "tests/lib/registry_scan_fixture.h"
 

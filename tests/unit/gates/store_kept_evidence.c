@@ -6,6 +6,7 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/kept_evidence.h"
 #include "store/catalog/content/result_scope.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/content_fixture.h"
 #include "tests/lib/nested_fixture.h"
 

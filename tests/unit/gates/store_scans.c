@@ -9,7 +9,7 @@
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/renames.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/removal.h"
 #include "store/catalog/scans/scan_commands.h"
 #include "store/catalog/scans/scanners.h"

@@ -4,6 +4,7 @@
 #include "node/api/cluster/cluster_view.h"
 #include "node/core/control/troubles.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/site_fixture.h"
 #include "tests/lib/test.h"
 

@@ -6,6 +6,7 @@
 #include "store/catalog/changes.h"
 #include "store/catalog/content/renames.h"
 #include "store/catalog/events/event_log.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/mirror_fixture.h"
 #include "tests/lib/prune_fixture.h"
 #include "tests/lib/remote_fixture.h"

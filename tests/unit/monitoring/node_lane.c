@@ -5,6 +5,7 @@
 #include "node/events/event.h"
 #include "store/catalog/events/event_log.h"
 #include "store/catalog/events/webhooks.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/test.h"
 

@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "node/core/traffic/tally.h"
 #include "store/catalog/content/renames.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/statistics/statistics.h"
 #include "tests/lib/catalog_fixture.h"
 

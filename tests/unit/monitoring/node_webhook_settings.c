@@ -8,6 +8,7 @@
 #include "store/catalog/events/event_log.h"
 #include "store/catalog/events/webhook_states.h"
 #include "store/catalog/events/webhooks.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/catalog_fuzz.h"
 

@@ -19,6 +19,7 @@
 #include "store/catalog/content/settings.h"
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/remote_fixture.h"
 

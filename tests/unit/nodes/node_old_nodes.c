@@ -8,6 +8,7 @@
 #include "store/catalog/machine/catalog.h"
 #include "store/catalog/recovery/old_nodes.h"
 #include "store/catalog/recovery/recovery.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/catalog_fixture.h"
 
 #include <string.h>

@@ -9,6 +9,7 @@
 #include "node/cluster/files.h"
 #include "node/cluster/init.h"
 #include "store/catalog/access/authorities.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/test.h"
 

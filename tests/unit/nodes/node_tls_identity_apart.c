@@ -13,6 +13,7 @@
 #include "base/tls/tls_context.h"
 #include "node/cluster/files.h"
 #include "store/catalog/access/authorities.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/seeds.h"
 #include "tests/lib/tls_pair.h"

@@ -6,6 +6,7 @@
 #include "base/error.h"
 #include "base/pack.h"
 #include "store/catalog/members.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/next_command.h"
 

@@ -10,6 +10,7 @@
 #include "store/catalog/level.h"
 #include "store/catalog/machine/catalog.h"
 #include "store/catalog/members.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/blob_commands.h"
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fixture.h"

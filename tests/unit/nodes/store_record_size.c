@@ -6,6 +6,7 @@
 #include "base/pack.h"
 #include "store/catalog/machine/catalog_restore.h"
 #include "store/catalog/machine/catalog_snapshot.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/snapshot_stream.h"
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/seeds.h"

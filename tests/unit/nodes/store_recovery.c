@@ -3,6 +3,7 @@
 #include "store/catalog/access/joining.h"
 #include "store/catalog/level.h"
 #include "store/catalog/recovery/recovery.h"
+#include "store/catalog/replay.h"
 
 #include "base/bytes.h"
 #include "base/durable.h"

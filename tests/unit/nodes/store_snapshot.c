@@ -13,6 +13,7 @@
 #include "store/catalog/machine/catalog.h"
 #include "store/catalog/machine/catalog_restore.h"
 #include "store/catalog/machine/catalog_snapshot.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/snapshot_stream.h"
 #include "store/catalog/table.h"

@@ -1,7 +1,7 @@
 /* Generated histories of wrong clocks. The model knows the true time of each stamp. */
 
 #include "store/catalog/catalog_read.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "tests/lib/catalog_fixture.h"
 

@@ -8,6 +8,7 @@
 #include "store/catalog/access/authorities.h"
 #include "store/catalog/access/token_keys.h"
 #include "store/catalog/recovery/adoption.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/catalog_fixture.h"
 
 enum kind { SESSION, TOKEN, REFRESH, NOTE, JOIN, STORED, KINDS };

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "promotion/record/statuses.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/promotion_fixture.h"
 
 #define WEB "dev/shop/web"

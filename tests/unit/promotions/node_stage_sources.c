@@ -4,6 +4,7 @@
 #include "promotion/pipelines/pipeline_parse.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/stage_sources.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/promotion_fixture.h"
 
 /* The order of stages in pipelines that branch and join. */

@@ -6,7 +6,7 @@
 #include "promotion/lifecycle/watch.h"
 #include "promotion/record/statuses.h"
 #include "store/catalog/audit/trail.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/promotion_fixture.h"
 
 /* Approvers are told once for each plan, when nothing else is missing. */

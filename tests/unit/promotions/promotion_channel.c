@@ -1,5 +1,6 @@
 #include "promotion/pipelines/pipeline_parse.h"
 #include "promotion/policy/pipeline.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/release_story.h"
 
 #include <stdio.h>

@@ -9,6 +9,7 @@
 #include "store/catalog/access/keys.h"
 #include "store/catalog/access/robots.h"
 #include "store/catalog/access/sessions.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "tests/lib/release_fixture.h"
 

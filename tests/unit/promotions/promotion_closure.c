@@ -10,6 +10,7 @@
 #include "promotion/record/promotion.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/manifests.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/table.h"
 #include "tests/lib/promotion_fixture.h"

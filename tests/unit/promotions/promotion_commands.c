@@ -2,6 +2,7 @@
 
 #include "promotion/lifecycle/linked_decide.h"
 #include "promotion/plans/candidate.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/audit_fixture.h"
 #include "tests/lib/promotion_fixture.h"
 

@@ -2,6 +2,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/rejections.h"
 #include "promotion/releases/difference.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/release_story.h"
 
 #include <string.h>

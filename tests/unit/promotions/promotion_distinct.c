@@ -1,6 +1,7 @@
 /* Approvals by different people: "distinct", and the matching behind it. */
 
 #include "promotion/gates/seats.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/promotion_fixture.h"
 
 #define SHOP_TEST(name) cmocka_unit_test_setup_teardown(name, shop_setup, shop_teardown)

@@ -1,7 +1,7 @@
 /* Forms of durations and sizes in pipelines: members of released versions apply the same log. */
 
 #include "base/error.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/promotion_fixture.h"
 #include "tests/lib/test.h"

@@ -1,6 +1,7 @@
 /* Pipelines that name groups of the cluster: who is in them decides, when it is decided. */
 
 #include "store/catalog/access/groups.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/promotion_fixture.h"
 
 #define NAMED(people)                                                                              \

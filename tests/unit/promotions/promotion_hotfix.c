@@ -9,7 +9,7 @@
 #include "promotion/record/promotion.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/gate_fixture.h"
 
 /* Exemptions from freezes, and release lines. */

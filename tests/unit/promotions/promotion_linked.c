@@ -7,6 +7,7 @@
 #include "promotion/plans/linked.h"
 #include "promotion/views/linked_view.h"
 #include "store/catalog/content/collection.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/promotion_fixture.h"
 #include "tests/lib/prune_fixture.h"
 

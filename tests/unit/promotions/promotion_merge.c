@@ -6,6 +6,7 @@
 #include "promotion/evaluation/merge.h"
 #include "promotion/record/attachment.h"
 #include "store/catalog/content/read_only.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/remote_fixture.h"
 #include "tests/lib/set_fixture.h"
 

@@ -1,6 +1,7 @@
 /* Nested indexes in promotions and retention, before and from LEVEL_8. */
 
 #include "promotion/record/image_walk.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/nested_fixture.h"
 #include "tests/lib/retention_fixture.h"
 

@@ -6,8 +6,8 @@
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/level.h"
 #include "store/catalog/origins.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "tests/lib/promotion_fixture.h"
 

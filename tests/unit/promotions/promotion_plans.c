@@ -5,6 +5,7 @@
 #include "promotion/plans/linked.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/attachment.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/release_fixture.h"
 #include "tests/lib/virtual_fixture.h"
 

@@ -1,6 +1,7 @@
 /* Platforms in their spellings. The cases are those of containerd's normalisation. */
 
 #include "base/text/platform.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/promotion_fixture.h"
 
 /* Each row is one platform. */

@@ -7,6 +7,7 @@
 #include "promotion/releases/list_changes.h"
 #include "promotion/releases/lockfile.h"
 #include "promotion/retention/protection.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/release_story.h"
 
 #include <stdio.h>

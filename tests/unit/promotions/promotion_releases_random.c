@@ -5,6 +5,7 @@
 
 #include "promotion/lifecycle/release_migration.h"
 #include "promotion/record/revisions.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/keep_fixture.h"
 #include "tests/lib/prune_fixture.h"
 #include "tests/lib/release_fixture.h"

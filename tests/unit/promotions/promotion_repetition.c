@@ -4,6 +4,7 @@
 #include "promotion/holds/holds.h"
 #include "promotion/lifecycle/repetition.h"
 #include "promotion/plans/linked.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/release_fixture.h"
 
 #define WEB "dev/shop/web"

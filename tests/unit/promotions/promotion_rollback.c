@@ -13,7 +13,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/untagged.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
 #include "tests/lib/deletion_fixture.h"

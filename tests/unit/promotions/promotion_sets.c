@@ -8,6 +8,7 @@
 #include "store/catalog/changes.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/read_only.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/statistics/statistics.h"
 #include "tests/lib/audit_fixture.h"
 #include "tests/lib/release_fixture.h"

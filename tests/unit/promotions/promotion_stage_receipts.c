@@ -14,6 +14,7 @@
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/untagged.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/removal.h"
 #include "tests/lib/keep_fixture.h"
 #include "tests/lib/nested_fixture.h"

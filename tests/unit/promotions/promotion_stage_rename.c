@@ -7,6 +7,7 @@
 #include "promotion/holds/holds.h"
 #include "promotion/record/hold_records.h"
 #include "promotion/record/revisions.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/promotion_fixture.h"
 
 #include <stdio.h>

@@ -5,6 +5,7 @@
 #include "promotion/plans/plan.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/command.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/promotion_fixture.h"
 
 /* What tags may do: a version is one image for ever, a channel moves, others are refused. */

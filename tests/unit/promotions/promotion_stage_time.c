@@ -5,7 +5,7 @@
 #include "base/error.h"
 #include "store/catalog/content/deleted.h"
 #include "store/catalog/content/renames.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/promotion_fixture.h"
 
 #include <stdio.h>

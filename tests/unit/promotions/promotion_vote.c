@@ -12,7 +12,7 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy_change.h"
 #include "store/catalog/content/untagged.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/retention/retention_rules.h"
 #include "store/catalog/scans/exceptions.h"
 #include "tests/lib/prune_fixture.h"

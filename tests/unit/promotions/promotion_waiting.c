@@ -4,6 +4,7 @@
 #include "store/catalog/audit/trail.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/read_only.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/promotion_fixture.h"
 
 /* Promotions that wait beside each other: which of them join, go first, lose items or end.

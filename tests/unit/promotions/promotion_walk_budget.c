@@ -12,7 +12,7 @@
 #include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/image_depth.h"
 #include "store/catalog/content/walk_budget.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 #include "tests/lib/gate_query.h"
 #include "tests/lib/promotion_fixture.h"

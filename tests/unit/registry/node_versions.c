@@ -5,7 +5,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fixture.h"
 

@@ -5,6 +5,7 @@
 #include "store/catalog/content/deleted.h"
 #include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/leases.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/nested_fixture.h"
 #include "tests/lib/remote_fixture.h"
 

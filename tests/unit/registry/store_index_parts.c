@@ -6,6 +6,7 @@
 #include "store/catalog/content/image_cursor.h"
 #include "store/catalog/content/index_parts.h"
 #include "store/catalog/content/platforms.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/content_fixture.h"
 #include "tests/lib/nested_fixture.h"
 

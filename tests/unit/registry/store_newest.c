@@ -7,7 +7,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/commits.h"
 #include "store/catalog/content/newest.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fixture.h"

@@ -7,7 +7,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/deleted.h"
 #include "store/catalog/content/read_only.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/removal.h"
 #include "tests/lib/catalog_fixture.h"
 

@@ -18,7 +18,7 @@
 #include "store/catalog/content/settings.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/wanted_copies.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/remote_fixture.h"

@@ -14,7 +14,7 @@
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/renames.h"
 #include "store/catalog/keys.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/catalog_fuzz.h"

@@ -12,6 +12,7 @@
 #include "store/catalog/content/tag_expiries.h"
 #include "store/catalog/events/event_log.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/untagged_lifetime.h"
 #include "tests/lib/content_fixture.h"
 #include "tests/lib/keep_fixture.h"

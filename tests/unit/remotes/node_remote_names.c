@@ -7,8 +7,8 @@
 #include "node/http/remote_name.h"
 #include "node/http/response.h"
 #include "store/catalog/content/renames.h"
-#include "store/catalog/level.h"
 #include "store/catalog/machine/catalog.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/http_server.h"
 #include "tests/lib/remote_fixture.h"
 

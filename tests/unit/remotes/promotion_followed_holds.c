@@ -9,6 +9,7 @@
 #include "promotion/machine/command_table.h"
 #include "promotion/views/view.h"
 #include "store/catalog/catalog_read.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/remote_fixture.h"

@@ -8,7 +8,7 @@
 #include "promotion/record/promotion.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/promotion_fixture.h"
 #include "tests/lib/remote_fixture.h"
 #include "tests/lib/virtual_fixture.h"

@@ -12,6 +12,7 @@
 #include "store/catalog/mirrors/receipts.h"
 #include "store/catalog/remotes/mirror_settings.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/mirror_fixture.h"

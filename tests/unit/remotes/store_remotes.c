@@ -13,6 +13,7 @@
 #include "store/catalog/content/rules.h"
 #include "store/catalog/content/settings.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/blob_commands.h"
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fixture.h"

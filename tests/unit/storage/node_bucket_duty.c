@@ -10,6 +10,7 @@
 #include "raft/consensus.h"
 #include "store/catalog/bucket/objects.h"
 #include "store/catalog/content/settings.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/content_fixture.h"
 
 #define CLUSTER "0123456789abcdef0123456789abcdef"

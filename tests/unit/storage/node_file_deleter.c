@@ -22,6 +22,7 @@
 #include "store/blobs/scan.h"
 #include "store/catalog/content/collection.h"
 #include "store/catalog/content/grace.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/content_fixture.h"
 #include "tests/lib/directory.h"
 #include "tests/lib/log_count.h"

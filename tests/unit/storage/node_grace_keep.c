@@ -7,6 +7,7 @@
 #include "node/core/worker.h"
 #include "store/catalog/content/collection.h"
 #include "store/catalog/content/untagged.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/content_fixture.h"
 #include "tests/lib/retention_fixture.h"
 #include "tests/lib/site_fixture.h"

@@ -4,7 +4,7 @@
 #include "base/pack.h"
 #include "node/api/retention/preview.h"
 #include "node/api/retention/preview_batch.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/retention/retention_rules.h"
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/keep_fixture.h"

@@ -11,6 +11,7 @@
 #include "store/catalog/bucket/bucket.h"
 #include "store/catalog/bucket/objects.h"
 #include "store/catalog/content/bucket_record.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/content_fixture.h"
 #include "tests/lib/finding_fixture.h"
 #include "tests/lib/registry_scan_fixture.h"

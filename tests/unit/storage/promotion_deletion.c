@@ -10,6 +10,7 @@
 #include "store/catalog/content/read_only.h"
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/remote_fixture.h"
 #include "tests/lib/retention_fixture.h"
 

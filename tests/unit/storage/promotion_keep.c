@@ -1,5 +1,6 @@
 #include "base/pack.h"
 #include "store/catalog/content/artifact_kind.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/retention_fixture.h"
 
 #include <string.h>

@@ -7,6 +7,7 @@
 #include "promotion/retention/protection.h"
 #include "store/catalog/content/read_only.h"
 #include "store/catalog/content/renames.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/nested_fixture.h"
 #include "tests/lib/release_story.h"
 #include "tests/lib/retention_fixture.h"

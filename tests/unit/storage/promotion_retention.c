@@ -10,7 +10,7 @@
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/untagged.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/nested_fixture.h"
 #include "tests/lib/release_story.h"
 #include "tests/lib/remote_fixture.h"

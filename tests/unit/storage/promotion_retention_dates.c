@@ -5,7 +5,7 @@
 #include "base/error.h"
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "tests/lib/retention_fixture.h"
 

@@ -3,6 +3,7 @@
 
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/untagged.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/retention_fixture.h"
 
 #include <string.h>

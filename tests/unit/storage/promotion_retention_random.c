@@ -4,6 +4,7 @@
 
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/retention_fixture.h"
 #include "tests/lib/seeds.h"
 

@@ -13,6 +13,7 @@
 #include "store/catalog/bucket/objects.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/settings.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/blob_commands.h"
 #include "tests/lib/set_fixture.h"
 #include "tests/lib/site_fixture.h"

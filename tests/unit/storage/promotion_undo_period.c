@@ -5,6 +5,7 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/untagged.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/blob_commands.h"
 #include "store/catalog/repositories/removal.h"
 #include "tests/lib/retention_fixture.h"

@@ -12,6 +12,7 @@
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/machine/catalog.h"
 #include "store/catalog/name.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"

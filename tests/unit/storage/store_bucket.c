@@ -12,6 +12,7 @@
 #include "store/catalog/content/settings.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/content_fixture.h"
 
 constexpr unsigned LARGE = OBJECT_SMALL_MAX + 1;

@@ -12,6 +12,7 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/blob_commands.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/table.h"

@@ -11,6 +11,7 @@
 #include "store/catalog/content/unfiled.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/content_fixture.h"
 #include "tests/lib/site_fixture.h"
 

@@ -11,6 +11,7 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/blob_commands.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/table.h"

@@ -10,7 +10,7 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/renames.h"
 #include "store/catalog/content/tag_expiries.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fixture.h"

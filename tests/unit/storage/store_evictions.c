@@ -14,6 +14,7 @@
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/remote_fixture.h"

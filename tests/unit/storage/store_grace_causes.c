@@ -8,7 +8,7 @@
 #include "store/catalog/content/collection.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/holders.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fixture.h"
 

@@ -3,6 +3,7 @@
 #include "store/catalog/content/lease_holders.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/renames.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/content_fixture.h"
 
 constexpr uint64_t HOUR_MS = 3600 * 1000;

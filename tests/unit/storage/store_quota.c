@@ -14,6 +14,7 @@
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/level.h"
 #include "store/catalog/members.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/blob_commands.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/table.h"

@@ -3,7 +3,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "store/catalog/content/rules.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/retention/retention_rules.h"
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fixture.h"

@@ -4,7 +4,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "store/catalog/catalog_read.h"
-#include "store/catalog/level.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/repositories/shares.h"
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fixture.h"

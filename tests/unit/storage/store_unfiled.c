@@ -10,6 +10,7 @@
 #include "store/catalog/content/settings.h"
 #include "store/catalog/content/unfiled.h"
 #include "store/catalog/placement.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/catalog_fixture.h"
 
 #define TEXT "small content"

@@ -9,6 +9,7 @@
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/content/retired.h"
 #include "store/catalog/content/untagged.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/untagged_lifetime.h"
 #include "tests/lib/content_fixture.h"
 #include "tests/lib/keep_fixture.h"

@@ -8,6 +8,7 @@
 #include "store/catalog/content/replication.h"
 #include "store/catalog/content/settings.h"
 #include "store/catalog/content/wanted_copies.h"
+#include "store/catalog/replay.h"
 #include "tests/lib/content_fixture.h"
 #include "tests/lib/remote_fixture.h"
 

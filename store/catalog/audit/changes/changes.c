@@ -7,8 +7,8 @@
 #include "store/catalog/catalog_state.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/caches.h"
-#include "store/catalog/level.h"
 #include "store/catalog/remotes/remotes.h"
+#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 #include "store/catalog/undo.h"
 
@@ -101,7 +101,7 @@ static bool is_repeated(const struct undo *undo, const struct buffer *ends, size
 static const char *removal_kind(struct catalog_txn *txn, enum table table,
                                 enum command_kind command)
 {
-    return table == TABLE_TAG_ENDS && command == COMMAND_TAG_EXPIRE && catalog_level(txn) >= LEVEL_7
+    return table == TABLE_TAG_ENDS && command == COMMAND_TAG_EXPIRE && !replays_below(txn, LEVEL_7)
                ? "tag-end.removed"
                : audited_tables[table].removed;
 }
@@ -201,7 +201,7 @@ void audit_changes_since(const struct command_context *context, enum command_kin
             buffer_append(&ends, bytes_of(&end, sizeof end));
         }
     }
-    if (ends.size > 0 && catalog_level(context->txn) >= LEVEL_3) {
+    if (ends.size > 0 && !replays_below(context->txn, LEVEL_3)) {
         if (kind == COMMAND_COLLECT) {
             record_collected(context, undo, &ends);
         }
