@@ -91,6 +91,7 @@ static enum error check_member(const struct config *config, struct start_check *
 
     error = error != OK ? error : level_file_check(config->data_dir, why);
     if (error == OK && data_state->kind == DATA_MEMBER) {
+        error = member_probe_level(data_state, why);
         member_probe_if_moved(data_state);
     }
     if (error != OK) {

@@ -19,6 +19,7 @@
 #include "raft/announce.h"
 #include "raft/busy.h"
 #include "raft/catch_up.h"
+#include "raft/checkpoint.h"
 #include "raft/core.h"
 #include "raft/disk/storage.h"
 #include "raft/exclusion.h"
@@ -354,6 +355,7 @@ static void tick(struct consensus *consensus)
     election_check_pre_vote(consensus);
     slow_disk_tick(consensus);
     shrink_tick(consensus);
+    checkpoint_tick(consensus);
     snapshot_watch_tick(consensus);
     snapshot_alone_tick(consensus);
     status_publish_with(consensus, &consensus->gossip.told);
@@ -611,6 +613,11 @@ enum error consensus_snapshot(struct consensus *consensus)
         (void)core_barrier(consensus);
     }
     return OK;
+}
+
+void consensus_want_checkpoint(struct consensus *consensus, uint64_t index)
+{
+    consensus->checkpoint.wanted = index;
 }
 
 /* --- stop ------------------------------------------------------------------------------------ */

@@ -279,6 +279,10 @@ enum error consensus_transfer(struct consensus *consensus, uint64_t id, struct r
 enum error consensus_hand_over(struct consensus *consensus, uint64_t id, struct reason *why);
 /* Takes a snapshot now instead of at the threshold. May return ERROR_BUSY. */
 enum error consensus_snapshot(struct consensus *consensus);
+/* Makes sure, in the background, that this member never applies the entries up to index again: it
+ * replaces them on its disk by snapshots (raft/checkpoint.h). The machine must have applied them.
+ * Repeat the call after each start. It is cheap if the work is done, and 0 asks for nothing. */
+void consensus_want_checkpoint(struct consensus *consensus, uint64_t index);
 
 enum consensus_role { ROLE_FOLLOWER, ROLE_CANDIDATE, ROLE_LEADER, ROLE_LEARNER, ROLE_STOPPED };
 

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "raft/busy.h"
 #include "raft/catch_up.h"
+#include "raft/checkpoint.h"
 #include "raft/consensus.h"
 #include "raft/divergence.h"
 #include "raft/envelope.h"
@@ -87,6 +88,7 @@ struct consensus {
     struct pace pace;
     struct busy busy;
     struct shrink shrink;
+    struct checkpoint checkpoint;
     struct snapshot_watch snapshot_watch;
     struct catch_up catch_up;
     char *directory;

@@ -128,6 +128,7 @@ SOURCE_CHECKS = [
     Check("format, shell scripts, Python", "scripts/check-format"),
     Check("house rules", "scripts/check-style"),
     Check("includes go one way", "scripts/check-layers"),
+    Check("old feature levels are only replayed", "scripts/check-levels"),
     Check("the scripts of the page", "scripts/check-page"),
     Check("only a release is marked as one", "scripts/check-release-mark"),
     Check("the seeded bugs still apply", "scripts/seeded-bugs --dry-run"),
@@ -198,7 +199,7 @@ GROUPS = {"nodes": "nodes failover", "content": "registry storage backup remotes
 PROGRAMS = [Build("release"), Build("asan", NODES)]  # The sanitized build is also the one with failpoints.
 # A test would prepare these itself, but that would slow down the tests beside it.
 TOOLS = [*(Check(f"build the release {release}", f"tests/released/build-old {release}")
-           for release in ("oldest", "level-7", "level-10", "previous")),
+           for release in ("oldest", "level-6", "level-7", "level-10", "previous")),
          *(Check(f"prepare {tool}", f"{PYTHON} tests/support/programs/{tool}.py") for tool in ("samba", "go_tool"))]
 PLAYBOOK = named("test_ansible")
 

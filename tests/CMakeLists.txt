@@ -7,7 +7,7 @@ set(threaded base_background base_cache base_mailbox base_resolver node_blob_fau
     node_remotes node_routes_manifests node_s3 node_scrub node_sender node_statistics node_uploads node_worker raft_announce raft_consensus
     raft_leader_lost raft_lives raft_log raft_names raft_pace raft_power raft_surviving_state raft_replay raft_salvage
     raft_slow_disk raft_snapshot_send raft_storage raft_storage_snapshots raft_vote store_readers store_snapshot store_upload)
-list(APPEND threaded cli_place node_dial node_operator_file promotion_policy_cache promotion_years raft_catch_up raft_nonvoting raft_snapshot_watch)
+list(APPEND threaded cli_place node_dial node_operator_file promotion_policy_cache promotion_years raft_catch_up raft_checkpoint raft_nonvoting raft_snapshot_watch)
 list(APPEND threaded store_record_size base_log_writer raft_health raft_members node_access_log cli_backup_store node_lockout_guard node_http_record node_page node_peers_renewal
     node_remote_blobs node_remote_names node_restore node_upload_limits node_upload_restart node_virtual_names raft_busy raft_bootstrap store_left store_remote_settings)
 list(APPEND threaded node_acme_order node_upstream node_upstream_content node_upstream_habits node_upstream_repositories)

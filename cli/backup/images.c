@@ -206,7 +206,7 @@ static int check_and_copy(const struct job *job, const struct copy_options *opti
     int code;
 
     /* The copy asks for each blob itself, so a node that is down need not make it fail. */
-    if (check != BUCKET_CHECK_DENIED && target_has_repairs(options->target)) {
+    if (check != BUCKET_CHECK_DENIED) {
         (void)backup_check_disks(job->args->client);
         target_allow_repairs(options->target);
     }

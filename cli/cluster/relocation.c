@@ -150,7 +150,6 @@ static enum error plan_move(struct relocation *relocation, struct reason *why)
     address_at(plan->host, old->raft_address, new->raft_address);
     address_at(plan->host, old->data_address, new->data_address);
     address_at(plan->host, old->client_address, new->client_address);
-    addresses_keep_number(old->raft_address, new);
     snprintf(new->listen, sizeof new->listen, "%s", plan->config.listen);
     listen_at(plan->host, plan->config.raft_listen, old->raft_address, new->raft_listen);
     listen_at(plan->host, plan->config.data_listen, old->data_address, new->data_listen);

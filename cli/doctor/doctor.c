@@ -36,7 +36,6 @@
 #include "node/core/config.h"
 #include "node/core/local_url.h"
 #include "node/serve/addresses.h"
-#include "store/catalog/replay.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -234,7 +233,6 @@ static enum error check_cb(void *data, size_t i, struct reason *)
 static void ask_with_quorum(const struct cli_client *client, const json_t *cluster,
                             struct findings *out)
 {
-    bool is_resilient = json_member_int(cluster, "level", 0) >= LEVEL_10;
     const struct doctor_check checks[] = {
         {.ask = openness_ask},
         {"/api/v1/lost", lost_images_report},
@@ -244,7 +242,7 @@ static void ask_with_quorum(const struct cli_client *client, const json_t *clust
         {"/api/v1/quotas?used=95", quotas_find, .is_filtered = true},
         {"/api/v1/overlaps", overlaps_find},
         {"/api/v1/access/shortfalls", shortfalls_report},
-        {is_resilient ? "/api/v1/pipelines" : NULL, backward_pipelines_find},
+        {"/api/v1/pipelines", backward_pipelines_find},
         {"/api/v1/pipelines", trusted_roots_find, .is_filtered = true},
         {"/api/v1/promotions?state=open&order=newest&n=100", trusted_root_refusals_find},
         {"/api/v1/unmatched-patterns", patterns_find},

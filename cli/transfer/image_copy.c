@@ -295,10 +295,7 @@ static void add_part(struct image *image, const struct digest *digest)
 /* A dry run sends no index that the cluster could refuse, so it has to predict the refusal. */
 static bool would_be_too_deep(const struct image *image)
 {
-    struct target *target = image->copier->target;
-
-    return image->new_levels > IMAGE_DEPTH_MAX && target_pretends(target) &&
-           target_limits_depth(target);
+    return image->new_levels > IMAGE_DEPTH_MAX && target_pretends(image->copier->target);
 }
 
 /* Copy a platform or a referrer of the manifest at this depth. what: as for note_lack(). */

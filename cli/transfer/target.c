@@ -11,8 +11,6 @@
 #include "node/registry/pushed_at.h"
 #include "node/remotes/upstream/reader.h"
 #include "store/catalog/bucket/objects.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 
 #include <inttypes.h>
 #include <stdatomic.h>
@@ -100,34 +98,6 @@ void target_pretend(struct target *target, bool is_on)
 bool target_pretends(const struct target *target)
 {
     return target->pretends;
-}
-
-/* True also if the cluster does not tell its level. */
-static bool has_level_verified(struct target *target)
-{
-    const struct endpoint_ask ask = {.method = "GET", .path = "/api/v1/cluster"};
-    struct endpoint_answer answer;
-    struct reason why;
-    json_t *cluster = NULL;
-    int64_t level = LEVEL_8;
-
-    if (endpoint_ask(target->endpoint, &ask, &answer, &why) == OK && answer.status == 200 &&
-        json_parse(buffer_view(&answer.body), answer.body.size, &cluster, NULL) == OK) {
-        level = json_member_int(cluster, "level", LEVEL_FIRST);
-    }
-    json_decref(cluster);
-    endpoint_answer_release(&answer);
-    return level >= LEVEL_8;
-}
-
-bool target_limits_depth(struct target *target)
-{
-    return has_level_verified(target);
-}
-
-bool target_has_repairs(struct target *target)
-{
-    return has_level_verified(target);
 }
 
 struct endpoint *target_endpoint(const struct target *target)

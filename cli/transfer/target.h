@@ -24,8 +24,6 @@ struct endpoint *target_endpoint(const struct target *target);
 /* For dry runs: while is_on, all that would write succeeds without a request. Not thread-safe. */
 void target_pretend(struct target *target, bool is_on);
 bool target_pretends(const struct target *target);
-/* Ask whether the cluster's feature level limits the depth of indexes. True if it does not tell. */
-bool target_limits_depth(struct target *target);
 
 /* From now on, let the cluster adopt layers that are in its bucket already, and send only the
  * others. Not thread-safe. ERROR_NOT_FOUND: it has no bucket; ERROR_DENIED. */
@@ -76,8 +74,6 @@ enum error target_put_blob(struct target *target, const struct target_blob *blob
  * does not know the content; ERROR_DENIED: only administrators may; ERROR_FULL. */
 enum error target_repair(struct target *target, const struct digest *digest, uint64_t size,
                          struct source_stream *stream, struct reason *why);
-/* Ask whether the cluster's feature level allows target_repair(). True if it does not tell. */
-bool target_has_repairs(struct target *target);
 /* From now on, if a repository refuses a push of content that it has lost, as a promotion-only one
  * does, try target_repair(). Not thread-safe. */
 void target_allow_repairs(struct target *target);

@@ -20,10 +20,6 @@
 #include "node/access/lockout_guard.h"
 #include "node/access/login_gossip.h"
 #include "node/core/worker.h"
-#include "store/catalog/catalog_read.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
-#include "store/catalog/table.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -88,20 +84,12 @@ static void append_name(struct buffer *out, struct bytes typed)
     }
 }
 
-/* Nodes of older versions do not know GOSSIP_REFUSED. */
 static void tell(struct login_check *check, const struct guess *guess)
 {
-    struct catalog_txn txn;
     uint8_t pair[16];
-    bool is_known;
 
-    catalog_read(check->worker->catalog, &txn);
-    is_known = catalog_level(&txn) >= LEVEL_5;
-    catalog_read_end(&txn);
-    if (is_known) {
-        memcpy(pair, guess, sizeof pair);
-        logins_tell(check->worker, pair, GOSSIP_REFUSED);
-    }
+    memcpy(pair, guess, sizeof pair);
+    logins_tell(check->worker, pair, GOSSIP_REFUSED);
 }
 
 /* A local user's throttled password reaches no directory, so it gets the outage that the last other

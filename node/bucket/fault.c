@@ -6,10 +6,7 @@
 #include "node/core/worker.h"
 #include "node/s3/s3.h"
 #include "store/catalog/bucket/objects.h"
-#include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 
 constexpr unsigned REFUSED_MS = 3000;
 constexpr unsigned THROTTLED_MS = 300000;
@@ -76,17 +73,8 @@ uint64_t fault_streak_pause_ms(const struct fault_streak *streak)
 void fault_command(struct worker *home, const struct object_name *name,
                    const struct object_fault *fault, struct buffer *out)
 {
-    struct catalog_txn txn;
     struct command_id id;
-    bool keeps_reason;
 
-    catalog_read(home->catalog, &txn);
-    keeps_reason = catalog_level(&txn) >= LEVEL_8;
-    catalog_read_end(&txn);
     command_id_make(&id);
-    if (keeps_reason) {
-        command_bucket_unreadable(out, &id, home->self->id, name, fault);
-    } else {
-        command_bucket_lost(out, &id, home->self->id, name, 1);
-    }
+    command_bucket_unreadable(out, &id, home->self->id, name, fault);
 }

@@ -36,8 +36,7 @@ bool fault_streak_has_lasted(const struct fault_streak *streak, uint64_t most_ms
 /* The milliseconds to wait before the next read. */
 uint64_t fault_streak_pause_ms(const struct fault_streak *streak);
 
-/* Append the command that makes the object unreadable to out. Below LEVEL_8 that is
- * bucket.lost, which has the same effects but keeps no reason. */
+/* Append the command that makes the object unreadable to out. */
 void fault_command(struct worker *home, const struct object_name *name,
                    const struct object_fault *fault, struct buffer *out);
 

@@ -10,8 +10,6 @@
 #include "store/catalog/bucket/objects.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 
 #include <stdlib.h>
 
@@ -74,20 +72,15 @@ static void start(struct retrier *retrier, const struct survey_options *options)
                                    surveyed_cb, retrier);
 }
 
-/* Below LEVEL_8, nothing tells unreadable objects from other lost ones. */
 static uint64_t count_to_try(struct bucket *bucket)
 {
-    struct objects_count count = {};
     struct catalog_txn txn;
+    uint64_t n;
 
     catalog_read(bucket->home->catalog, &txn);
-    if (catalog_level(&txn) >= LEVEL_8) {
-        count.missing = catalog_count_unreadable(&txn);
-    } else {
-        catalog_count_objects(&txn, &count);
-    }
+    n = catalog_count_unreadable(&txn).blobs;
     catalog_read_end(&txn);
-    return count.missing.blobs;
+    return n;
 }
 
 static bool is_round_due(struct retrier *retrier, uint64_t now_ms)

@@ -67,7 +67,7 @@ struct survey_options {
     bool only_reports;          /* Propose nothing. */
     bool is_of_copy;            /* The place is not the cluster's yet. Needs only_reports. */
     /* Not 0: list nothing, and only try the unreadable objects again, until so many have failed.
-     * Below LEVEL_8, these are all lost objects. */
+     */
     unsigned retries;
     /* With retries: begin after this content, or try no other. Algorithm 0: not set. */
     struct digest after, only;

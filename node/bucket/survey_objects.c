@@ -12,8 +12,6 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/holders.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 
 #include <stdio.h>
 
@@ -152,7 +150,7 @@ static bool is_old_news(const struct survey *survey)
         return true;
     }
     if (!survey->is_unreadable) {
-        return !survey->counts_if_lost || !survey->knows_reasons;
+        return !survey->counts_if_lost;
     }
     return fault->cause == survey->recorded.cause && fault->offset == survey->recorded.offset;
 }
@@ -341,7 +339,7 @@ static bool step(struct survey *survey, struct catalog_txn *txn, struct blob_rec
         *digest = survey->options.only;
         return after.algorithm == 0 && catalog_blob(txn, digest, blob) == OK;
     }
-    if (survey->options.retries > 0 && survey->knows_reasons) {
+    if (survey->options.retries > 0) {
         OBJECT_UNREADABLE_FOR_EACH(object, txn, &after)
         {
             *digest = object.name.digest;
@@ -366,7 +364,6 @@ static void check_next(struct survey *survey)
     struct catalog_txn txn;
 
     catalog_read(survey->home->catalog, &txn);
-    survey->knows_reasons = catalog_level(&txn) >= LEVEL_8;
     for (size_t n = 0; !asks && has_more && n < RECORDS_MAX; n++) {
         has_more = step(survey, &txn, &blob);
         if (has_more) {

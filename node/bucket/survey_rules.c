@@ -7,8 +7,6 @@
 #include "node/core/worker.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 
 static void note_unused(struct survey *survey)
 {
@@ -47,7 +45,7 @@ static void record_finding(struct survey *survey)
     bool is_news;
 
     catalog_read(survey->home->catalog, &txn);
-    is_news = catalog_level(&txn) >= LEVEL_8 && catalog_lifecycle_finding(&txn) != finding;
+    is_news = catalog_lifecycle_finding(&txn) != finding;
     catalog_read_end(&txn);
     if (finding == LIFECYCLE_RULE_FOUND) {
         LOG_WARN("a lifecycle rule of the bucket expires or archives objects of this cluster");

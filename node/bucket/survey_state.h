@@ -56,7 +56,6 @@ struct survey {
     struct object_fault recorded;
     struct fault_streak streak;
     bool is_doubtful;      /* The last failure was no error that the server sent. */
-    bool knows_reasons;    /* The cluster's level has unreadable objects. */
     bool repeats;          /* The next tick asks for the same object again. */
     unsigned n_recoveries; /* How often its streak of failures has ended. */
     bool is_refusing;      /* The last object that was asked for is refused for good. */

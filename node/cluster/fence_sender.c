@@ -15,10 +15,8 @@
 #include "node/core/worker.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
 #include "store/catalog/recovery/fence.h"
 #include "store/catalog/recovery/old_nodes.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <inttypes.h>
@@ -93,8 +91,7 @@ static bool write_command(struct fence_sender *sender, struct catalog_txn *txn,
             .id = news->id, .name = bytes_of_string(news->name), .state = news->state};
     }
     snprintf(actor, sizeof actor, "node/%016" PRIx64, sender->worker->self->id);
-    if (news->has_moved || catalog_level(txn) < LEVEL_9 ||
-        (is_stored && old_node_has_report(&stored))) {
+    if (news->has_moved || (is_stored && old_node_has_report(&stored))) {
         command_fence_end(periodic_command(propose), &propose->id, bytes_of_string(actor), news->id,
                           false);
     } else if (!is_stored || stored.is_forgotten || stored.state != node.state ||
@@ -292,7 +289,7 @@ static void tick(struct periodic *job)
     if (catalog_fence(&txn, &fence) && fence.n_targets > 0) {
         take_targets(sender, &txn, &fence);
     }
-    if (sender->own.size > 0 && catalog_level(&txn) >= LEVEL_9) {
+    if (sender->own.size > 0) {
         take_own(sender, &txn);
     }
     catalog_read_end(&txn);

@@ -70,9 +70,6 @@ static void write_identity(const struct node_identity *identity, struct buffer *
         CHECK(json_object_set_new(object, "raft_listen", json_string(identity->raft_listen)) == 0);
         CHECK(json_object_set_new(object, "data_listen", json_string(identity->data_listen)) == 0);
     }
-    if (identity->raft_before[0] != '\0') {
-        CHECK(json_object_set_new(object, "raft_before", json_string(identity->raft_before)) == 0);
-    }
     if (identity->listen[0] != '\0') {
         CHECK(json_object_set_new(object, "listen", json_string(identity->listen)) == 0);
     }
@@ -129,7 +126,6 @@ static void read_optional(const json_t *object, struct node_identity *identity)
     (void)copy_member(object, "tls_names", identity->tls_names, sizeof identity->tls_names);
     identity->listens_at_address = json_is_true(json_object_get(object, "listens_at_address"));
     (void)copy_member(object, "listen", identity->listen, sizeof identity->listen);
-    (void)copy_member(object, "raft_before", identity->raft_before, sizeof identity->raft_before);
     if (!copy_member(object, "raft_listen", identity->raft_listen, sizeof identity->raft_listen) ||
         !copy_member(object, "data_listen", identity->data_listen, sizeof identity->data_listen)) {
         identity->raft_listen[0] = identity->data_listen[0] = '\0';

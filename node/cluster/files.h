@@ -48,9 +48,6 @@ struct node_identity {
     /* The addresses on which the node listened for other members when it got the two addresses
      * above. They are "" if an earlier version wrote the file. */
     char raft_listen[80], data_listen[80];
-    /* The value of raft_address before it became a host name. It is kept until all members
-     * support names. */
-    char raft_before[80];
     char client_address[80]; /* The address for clients, as other members reach it. */
     char listen[80];         /* The last listener for clients that was named for the node, or "". */
     /* Made with only an address. Earlier versions record this instead of listen. */

@@ -13,11 +13,10 @@
 #include "base/tls/tls_names.h"
 #include "node/cluster/files.h"
 #include "node/cluster/join_token.h"
-#include "node/core/control/command_tables.h"
+#include "node/core/control/level_file.h"
 #include "store/catalog/access/joining.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
 #include "store/catalog/member_labels.h"
 #include "store/catalog/members.h"
 
@@ -51,7 +50,7 @@ static struct member_record first_member(const struct node_identity *identity)
 }
 
 void cluster_pack_create(const struct cluster_files *files, struct bytes ca_key,
-                         const char *password, struct buffer *command)
+                         const char *password, unsigned level, struct buffer *command)
 {
     const struct node_identity *identity = &files->identity;
     struct cluster_record cluster = {bytes_of_string(identity->cluster), buffer_view(&files->ca),
@@ -64,7 +63,7 @@ void cluster_pack_create(const struct cluster_files *files, struct bytes ca_key,
 
     command_id_make(&id);
     if (password == NULL) {
-        command_cluster_create(command, &id, &cluster, &first, NULL);
+        command_cluster_create(command, &id, &cluster, &first, NULL, level);
         return;
     }
     random_bytes(salt, sizeof salt);
@@ -77,17 +76,14 @@ void cluster_pack_create(const struct cluster_files *files, struct bytes ca_key,
     pack_text(&bindings, "**");
     pack_uint(&bindings, ACTION_PULL | ACTION_PUSH | ACTION_APPROVE | ACTION_ADMIN);
     admin.bindings = buffer_view(&bindings);
-    command_cluster_create(command, &id, &cluster, &first, &admin);
+    command_cluster_create(command, &id, &cluster, &first, &admin, level);
     buffer_release(&bindings);
 }
 
-/* The only member announces the level of its program before this command. */
 static void pack_token(const char *secret, uint64_t ttl_ms, uint64_t uses, struct bytes nodes,
                        struct buffer *command)
 {
     uint64_t expires_ms = clock_wall_ms() + (ttl_ms == 0 ? JOIN_TOKEN_TTL_MAX_MS : ttl_ms);
-    const struct command_row *rows[COMMAND_ROWS_MAX];
-    size_t n_rows = command_tables(rows, COMMAND_ROWS_MAX);
     struct command_id id;
     uint8_t hash[32];
 
@@ -95,7 +91,7 @@ static void pack_token(const char *secret, uint64_t ttl_ms, uint64_t uses, struc
     command_id_make(&id);
     command_join_token_put_for(command, &id, BYTES_LITERAL("cluster"), bytes_of(hash, sizeof hash),
                                expires_ms, uses == 0 ? JOIN_TOKEN_FIRST_USES : uses, nodes,
-                               level_of_rows(rows, n_rows));
+                               program_level());
 }
 
 /* A first member has the only vote, whatever its configuration says. False: it has no labels. */
@@ -124,7 +120,7 @@ static void pack_bootstrap(const struct cluster_init *init, struct bytes ca_key,
     buffer_init(&labels, BOOTSTRAP_MAX);
     has_labels = pack_labels(&init->files, &labels);
     pack_array(out, has_labels ? 3 : 2);
-    cluster_pack_create(&init->files, ca_key, password, &command);
+    cluster_pack_create(&init->files, ca_key, password, program_level(), &command);
     pack_command(out, &command);
     if (has_labels) {
         pack_command(out, &labels);

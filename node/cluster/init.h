@@ -52,8 +52,8 @@ constexpr unsigned CLUSTER_PEM_MAX = 64 * 1024;
 enum error cluster_make_identity(struct cluster_files *files, struct buffer *ca_key,
                                  struct reason *why);
 /* Append the command that creates this cluster, with its first member and the user 'admin', who has
- * all rights. password NULL: without that user. */
+ * all rights. password NULL: without that user. level: as for command_cluster_create(). */
 void cluster_pack_create(const struct cluster_files *files, struct bytes ca_key,
-                         const char *password, struct buffer *command);
+                         const char *password, unsigned level, struct buffer *command);
 
 #endif

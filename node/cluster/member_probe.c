@@ -8,7 +8,9 @@
 #include "node/cluster/data_state.h"
 #include "node/cluster/member_calls.h"
 #include "node/cluster/survey.h"
+#include "node/core/control/level_file.h"
 #include "node/core/own_address.h"
+#include "store/catalog/level.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -80,6 +82,28 @@ static void ask_own_process(const struct data_state *data_state, struct member_c
 static bool is_alone(const struct member_call *own)
 {
     return json_member_int(own->answer, "members", 0) == 1;
+}
+
+enum error member_probe_level(const struct data_state *data_state, struct reason *why)
+{
+    struct member_call own;
+    bool can_replace;
+
+    PRE(data_state->kind == DATA_MEMBER);
+    if (!data_state->is_running || level_file_has_floor(data_state->directory)) {
+        return OK;
+    }
+    ask_own_process(data_state, &own);
+    /* Replacing a process of this release changes nothing, whatever the cluster's level is. */
+    can_replace = is_alone(&own) || json_member_int(own.answer, "level", 0) > LEVEL_FLOOR ||
+                  json_member_int(own.answer, "cluster_level", 0) >= LEVEL_FLOOR;
+    member_calls_release(&own, 1);
+    return can_replace ? OK
+                       : fail(why, ERROR_UNSUPPORTED,
+                              "this version can be installed node by node only in a cluster of "
+                              "version 0.%u or later, and this one is older: stop all its nodes, "
+                              "upgrade them all, and then start them. Nothing was changed",
+                              LEVEL_FLOOR);
 }
 
 /* The peer knows a member with this id, which may be another machine's. */

@@ -15,6 +15,10 @@ struct data_state;
 /* If the member's own listener is not on this machine, asks whether it still runs at its old
  * address. The directory is then a copy. A usual start therefore costs no request. */
 void member_probe_if_moved(struct data_state *data_state);
+/* May this program take the place of the process that runs in the directory? ERROR_UNSUPPORTED: the
+ * cluster is below the floor (store/catalog/level.h), or does not tell, and has other members, so
+ * the node would stop serving. */
+enum error member_probe_level(const struct data_state *data_state, struct reason *why);
 /* Asks the member's own address, and then the peers, which are data addresses. *is_working says
  * that it runs in this directory and follows a leader. Returns ERROR_UNAVAILABLE if nobody can
  * tell whether it is still a member. */

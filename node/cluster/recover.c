@@ -119,9 +119,6 @@ static enum error make_identity(struct recover *recover, struct reason *why)
     } else {
         random_hex(new->cluster, 16);
     }
-    if (recover->recovery->host != NULL) {
-        new->raft_before[0] = '\0';
-    }
     error = move_listener(recover, new->raft_address, new->raft_listen, why);
     if (error == OK) {
         error = move_listener(recover, new->data_address, new->data_listen, why);

@@ -21,6 +21,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/events/webhooks.h"
+#include "store/catalog/level.h"
 #include "store/catalog/machine/catalog.h"
 #include "store/catalog/machine/catalog_restore.h"
 #include "store/catalog/recovery/adoption.h"
@@ -176,7 +177,7 @@ static enum error adopt(struct cluster_restore *restore, struct reason *why)
     error = cluster_make_identity(&restore->files, &ca_key, why);
     if (error == OK) {
         cluster_pack_create(&restore->files, buffer_view(&ca_key), restore->admin_password,
-                            &command);
+                            LEVEL_FIRST, &command);
         error = apply(restore, &command, why);
     }
     if (ca_key.data != NULL) {

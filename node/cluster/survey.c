@@ -5,7 +5,6 @@
 #include "base/text/byte_size.h"
 #include "base/text/shell_word.h"
 #include "store/catalog/members.h"
-#include "store/catalog/replay.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -194,8 +193,7 @@ enum error survey_check_ready(const struct member_call *member, const struct mem
                               struct reason *why)
 {
     const char *obstacle = json_member_string(member->answer, "obstacle");
-    /* No version before that of this level answers the survey. */
-    uint64_t level = (uint64_t)json_member_int(member->answer, "level", LEVEL_8);
+    uint64_t level = number_of(member, "level");
 
     if (obstacle != NULL) {
         return fail(why, ERROR_CONFLICT, "%s could not restart in the new cluster: %.400s",

@@ -14,8 +14,6 @@
 #include "store/catalog/content/collection.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/grace.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
@@ -50,9 +48,8 @@ bool grace_is_short(struct worker *worker, struct catalog_txn *txn, struct bytes
 static bool may_be_released(struct catalog_txn *txn, struct bytes repository,
                             const struct digest *digest, uint64_t by_ms)
 {
-    return catalog_level(txn) >= LEVEL_10 &&
-           (catalog_grace_is_of_deletion(txn, repository, digest) ||
-            catalog_grace_until(txn, repository, digest) < stamp_now(txn, by_ms));
+    return catalog_grace_is_of_deletion(txn, repository, digest) ||
+           catalog_grace_until(txn, repository, digest) < stamp_now(txn, by_ms);
 }
 
 /* Can any leader delete the manifest by the time of day by_ms? Holds and stages do not count,

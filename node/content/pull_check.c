@@ -28,10 +28,8 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/holders.h"
-#include "store/catalog/level.h"
 #include "store/catalog/members.h"
 #include "store/catalog/placement.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -63,7 +61,6 @@ struct pull_check {
     void *data;
     char id[PROMOTION_ID_SIZE + 1];
     struct digest plan_hash;
-    unsigned level;
     bool is_of_bucket;
     char note[PROMOTION_TEXT_MAX + 1]; /* The last one that the promotion is known to have. */
     struct file *files;
@@ -170,12 +167,11 @@ static void batch_work_cb(struct pool_work *work)
 
 /* --- what must be checked --------------------------------------------------------------------- */
 
-/* The cases in which promotion/evaluation/storage.c is content with the object alone. */
+/* The case in which promotion/evaluation/storage.c is content with the object alone. */
 static bool is_object_enough(struct catalog_txn *txn, const struct promotion *promotion,
                              const struct promotion_item *item, const struct digest *digest)
 {
-    return catalog_level(txn) < LEVEL_8 ||
-           (promotion_is(promotion, KIND_SYNC) && catalog_link(txn, item->target, digest) == OK);
+    return promotion_is(promotion, KIND_SYNC) && catalog_link(txn, item->target, digest) == OK;
 }
 
 /* A file without any holder is left to apply, which does not commit with it. Of the objects that
@@ -241,14 +237,6 @@ static void add_findings(struct pull_check *check, struct catalog_txn *txn,
     json_decref(found);
 }
 
-/* Below LEVEL_8 a commit cannot name the plan that was checked. If two nodes see a changed
- * plan, the first proposal stores it and the second commits it. */
-static bool may_commit(struct catalog_txn *txn, const struct evaluation *evaluation)
-{
-    return evaluation->result == EVALUATION_READY || evaluation->is_unconfirmed ||
-           (evaluation->result == EVALUATION_CHANGED && catalog_level(txn) < LEVEL_8);
-}
-
 static const char *note_code(const struct pull_check *check)
 {
     return check->is_of_bucket ? STORAGE_CODE_DELAYED : STORAGE_CODE_UNCONFIRMED;
@@ -261,13 +249,13 @@ struct pull_check *pull_check_make(struct worker *worker, struct catalog_txn *tx
     struct digest_set added = {};
     struct pull_check *check;
 
-    if (!evaluation->awaits_bucket && !may_commit(txn, evaluation)) {
+    if (!evaluation->awaits_bucket && evaluation->result != EVALUATION_READY &&
+        !evaluation->is_unconfirmed) {
         return NULL;
     }
     check = memory_zero(sizeof *check);
     check->worker = worker;
     check->plan_hash = promotion->plan_hash;
-    check->level = catalog_level(txn);
     check->is_of_bucket = evaluation->awaits_bucket;
     snprintf(check->id, sizeof check->id, BYTES_FMT, BYTES_ARG(promotion->id));
     if (bytes_equal_string(promotion->code, note_code(check))) {
@@ -384,13 +372,12 @@ bool pull_check_command(struct pull_check *check, struct bytes actor, struct buf
 
     command_id_make(&id);
     if (!check->is_of_bucket && pull_check_has_passed(check)) {
-        command_promotion_commit_checked(out, &id, actor, promotion, &check->plan_hash,
-                                         check->level);
+        command_promotion_commit_checked(out, &id, actor, promotion, &check->plan_hash);
         return true;
     }
     buffer_init(&note, PROMOTION_TEXT_MAX);
     describe(check, &note);
-    is_news = check->level >= LEVEL_8 && !bytes_equal_string(buffer_view(&note), check->note);
+    is_news = !bytes_equal_string(buffer_view(&note), check->note);
     if (is_news) {
         snprintf(check->note, sizeof check->note, BYTES_FMT, BYTES_ARG(buffer_view(&note)));
         command_promotion_note(out, &id, actor, promotion, note_code(check),

@@ -12,9 +12,7 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/settings.h"
 #include "store/catalog/content/unfiled.h"
-#include "store/catalog/level.h"
 #include "store/catalog/placement.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 /* Members keep their log in memory until a snapshot replaces it, and those of a large catalog are
@@ -31,7 +29,7 @@ static bool catalog_takes(struct catalog_txn *txn, struct bytes repository,
     struct blob_record blob;
 
     if ((catalog_blob(txn, digest, &blob) == OK && !blob.is_unfiled) ||
-        catalog_level(txn) < LEVEL_7 || !catalog_unfiled_has_room(txn)) {
+        !catalog_unfiled_has_room(txn)) {
         return false;
     }
     catalog_setting(txn, repository, &setting);

@@ -17,8 +17,6 @@
 #include "node/core/worker.h"
 #include "store/catalog/access/seal_secrets.h"
 #include "store/catalog/catalog_read.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <inttypes.h>
@@ -108,8 +106,7 @@ struct upload_id upload_id_make(struct worker *worker, struct bytes named, struc
 
     snprintf(digits, sizeof digits, "%08" PRIx32, now_s(worker));
     catalog_read(worker->catalog, &txn);
-    if (named.size > 0 && catalog_level(&txn) >= LEVEL_9 &&
-        catalog_seal_secret(&txn, &secret) == OK && secret.size > 0) {
+    if (named.size > 0 && catalog_seal_secret(&txn, &secret) == OK && secret.size > 0) {
         memcpy(id.text + TIME_AT, digits, TIME_DIGITS);
         mac_digits(secret, bytes_of_string(id.text), named, actor, digits);
         memcpy(id.text + MAC_AT, digits, MAC_DIGITS);
@@ -140,18 +137,9 @@ bool upload_id_is_movable(struct worker *worker, struct bytes uuid, struct bytes
     return is_signed;
 }
 
-bool upload_id_may_have_moved(struct worker *worker, struct bytes uuid)
+bool upload_id_may_have_moved(struct bytes uuid)
 {
-    struct catalog_txn txn;
-    bool can_ask;
-
-    if (uuid.size != UPLOAD_UUID_SIZE || uuid.data[KIND_AT] != MOVABLE) {
-        return false;
-    }
-    catalog_read(worker->catalog, &txn);
-    can_ask = catalog_level(&txn) >= LEVEL_9;
-    catalog_read_end(&txn);
-    return can_ask;
+    return uuid.size == UPLOAD_UUID_SIZE && uuid.data[KIND_AT] == MOVABLE;
 }
 
 uint32_t upload_id_age_s(struct worker *worker, struct bytes uuid)

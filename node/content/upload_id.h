@@ -39,8 +39,8 @@ bool upload_ids_match(struct bytes uuid, const char *other);
 /* Returns true if this cluster made the id as a movable one, for this repository and actor. */
 bool upload_id_is_movable(struct worker *worker, struct bytes uuid, struct bytes named,
                           struct bytes actor);
-/* Returns true if the id has the form of a movable one, and all members can be asked for it. */
-bool upload_id_may_have_moved(struct worker *worker, struct bytes uuid);
+/* Returns true if the id has the form of a movable one. */
+bool upload_id_may_have_moved(struct bytes uuid);
 /* Returns the seconds since a movable id was made. */
 uint32_t upload_id_age_s(struct worker *worker, struct bytes uuid);
 /* Returns true if this is a movable id that this node may have made before its last crash. */

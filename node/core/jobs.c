@@ -12,11 +12,17 @@ constexpr uint64_t DAY_MS = 24 * HOUR_MS;
 constexpr uint64_t WEEK_MS = 7 * DAY_MS;
 constexpr uint64_t LOG_EVERY_MS = SHORT_MS;
 
-enum { LEADER_ONLY = 1, AWAITED = 2 };
+enum { LEADER_ONLY = 1, AWAITED = 2, ALWAYS = 4 };
 
 const struct job_kind job_kinds[JOBS_N] = {
 #define JOB(id, name, flags, retry_ms, work_ms, effect)                                            \
-    {name, ((flags) & LEADER_ONLY) != 0, ((flags) & AWAITED) != 0, retry_ms, work_ms, effect},
+    {name,                                                                                         \
+     ((flags) & LEADER_ONLY) != 0,                                                                 \
+     ((flags) & AWAITED) != 0,                                                                     \
+     ((flags) & ALWAYS) != 0,                                                                      \
+     retry_ms,                                                                                     \
+     work_ms,                                                                                      \
+     effect},
 #include "node/core/jobs.def"
 #undef JOB
 };

@@ -23,6 +23,8 @@ struct job_kind {
     /* Clients wait for this work, so it does not pause after a proposal, and it continues while
      * the node prepares to stop. */
     bool is_awaited;
+    /* The node needs it to report its state, also in a cluster that it does not serve. */
+    bool runs_below_floor;
     /* The job repeats a failed step within this time. If the failure does not recur, the step is
      * no longer needed. */
     uint64_t retry_ms;

@@ -51,6 +51,7 @@ struct worker {
     const struct self *self; /* This member's identity: node/core/self.h. */
     struct log_time *log_time;
     struct catalog *catalog;
+    _Atomic bool may_be_below_floor; /* For node/core/control/floor.h; true at the start. */
     struct access_cache *access;
     struct bucket *bucket; /* NULL in unit tests. */
     struct content *content;

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/reason_code.h"
 #include "base/turn_cause.h"
+#include "node/core/control/floor.h"
 #include "node/core/route.h"
 #include "node/http/cors.h"
 #include "node/http/dry_run.h"
@@ -20,6 +21,8 @@
 #include "node/http/turns.h"
 #include "node/http/view.h"
 #include "store/catalog/name.h"
+
+#include <string.h>
 
 /* Health checks send "OPTIONS /" (HAProxy) or "OPTIONS *" (Apache): answer them like GET, which
  * shows whether this node can serve. Browsers send a path, with an Origin. */
@@ -82,6 +85,38 @@ static void enter_route(struct exchange *exchange)
     }
 }
 
+/* In a cluster below the floor, a node reports its state, works with its peers, and deletes a lost
+ * node, which would keep the level from rising. Public routes read no content, and their changes
+ * are refused when they are proposed. */
+static bool needs_floor(const struct exchange *exchange)
+{
+    const struct route *route = exchange->match.route;
+
+    return route->access != ACCESS_PUBLIC && route->access != ACCESS_STATUS &&
+           route->access != ACCESS_PEER && route->access != ACCESS_JOIN &&
+           (exchange->message.method != HTTP_DELETE_ ||
+            strcmp(route->pattern, "/api/v1/cluster/members/{member}") != 0);
+}
+
+static void pass_floor(struct exchange *exchange)
+{
+    struct reason why;
+    enum error error = floor_check(exchange->worker, &why);
+
+    if (error == OK || !needs_floor(exchange)) {
+        if (exchange->match.repository.size > 0) {
+            exchange_open_view(exchange, enter_route);
+        } else {
+            enter_route(exchange);
+        }
+    } else if (exchange_may_be_behind(exchange, FRESH_LATEST)) {
+        /* After a crash or a join, the catalog passes through the levels of the log. */
+        exchange_wait_for_view(exchange, 0, FRESH_LATEST, pass_floor);
+    } else {
+        exchange_fail(exchange, error, &why);
+    }
+}
+
 static void answer_options(struct exchange *exchange, const char *allow)
 {
     exchange_set_header(exchange, "Allow", "%s, OPTIONS", allow);
@@ -130,9 +165,7 @@ void exchange_dispatch(struct exchange *exchange)
         exchange_fail_as(exchange, 405, "UNSUPPORTED", NULL, "this path accepts %s", allow);
     } else if (exchange_is_dry_run(exchange) && !exchange->match.route->heeds_dry_run) {
         dry_run_refuse(exchange);
-    } else if (exchange->match.repository.size > 0) {
-        exchange_open_view(exchange, enter_route);
     } else {
-        enter_route(exchange);
+        pass_floor(exchange);
     }
 }

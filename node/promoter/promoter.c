@@ -22,7 +22,7 @@
 #include "node/promoter/remote_watch.h"
 #include "node/promoter/verify.h"
 #include "node/promoter/webhooks.h"
-#include "node/scans/migration.h"
+#include "node/scans/migrations/scan_migration.h"
 #include "promotion/automatic/automatic_watch.h"
 #include "promotion/evaluation/evaluate.h"
 #include "promotion/evaluation/evidence_wanted.h"
@@ -33,7 +33,6 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/changes.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
 #include "store/catalog/statistics/statistics.h"
 #include "store/catalog/table.h"
 
@@ -107,7 +106,6 @@ struct attempt {
 struct due {
     struct bytes id;
     bool is_found, awaits_bucket, is_unconfirmed;
-    unsigned level;
     struct pull_check *check; /* Not started yet; NULL: it needs none. */
 };
 
@@ -328,7 +326,6 @@ static void examine(struct promoter *promoter, struct bytes id, struct due *out)
         out->is_found = true;
         out->awaits_bucket = evaluation.awaits_bucket;
         out->is_unconfirmed = evaluation.is_unconfirmed;
-        out->level = catalog_level(&txn);
         out->check = pull_check_make(promoter->worker, &txn, &promotion, &evaluation);
         promotion_destroy(&promotion);
     }
@@ -354,7 +351,7 @@ static bool consider(struct promoter *promoter, const struct due *due, struct bu
         return false;
     }
     command_promotion_commit_checked(command, &promoter->propose.id, BYTES_LITERAL("caisson"),
-                                     due->id, &(struct digest){}, due->level);
+                                     due->id, &(struct digest){});
     return true;
 }
 

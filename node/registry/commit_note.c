@@ -17,8 +17,6 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/commits.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>
@@ -84,7 +82,7 @@ static bool is_wanted(struct exchange *exchange, const struct digest *digest)
     bool is_wanted;
 
     catalog_read(exchange_worker(exchange)->catalog, &txn);
-    is_wanted = catalog_level(&txn) >= LEVEL_6 && catalog_commit_of(&txn, digest, &commit) != OK;
+    is_wanted = catalog_commit_of(&txn, digest, &commit) != OK;
     catalog_read_end(&txn);
     return is_wanted;
 }

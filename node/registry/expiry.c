@@ -16,8 +16,6 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/tag_expiries.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 uint64_t expiry_parse(struct bytes text)
@@ -61,17 +59,14 @@ static void loaded_cb(struct manifest_load *load, enum error error, struct bytes
 void expiry_find(struct worker *worker, struct expiry *expiry, struct bytes repository,
                  const struct manifest *manifest, void (*cb)(struct expiry *expiry))
 {
-    struct first_image image = {.annotations = BYTES_NONE};
+    struct first_image image;
     struct catalog_txn txn;
 
-    expiry->in_ms = 0;
     expiry->cb = cb;
     catalog_read(worker->catalog, &txn);
-    if (catalog_level(&txn) >= LEVEL_6) {
-        image = first_image_find(&txn, repository, manifest);
-        expiry->in_ms = read_annotations(buffer_view(&manifest->annotations));
-        expiry->in_ms = expiry->in_ms > 0 ? expiry->in_ms : read_annotations(image.annotations);
-    }
+    image = first_image_find(&txn, repository, manifest);
+    expiry->in_ms = read_annotations(buffer_view(&manifest->annotations));
+    expiry->in_ms = expiry->in_ms > 0 ? expiry->in_ms : read_annotations(image.annotations);
     catalog_read_end(&txn);
     if (expiry->in_ms == 0 && image.config.algorithm != 0) {
         blob_load_start(worker, &expiry->load, repository, &image.config, IMAGE_CONFIG_MAX,

@@ -8,21 +8,7 @@
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
 #include "node/http/response.h"
-#include "store/catalog/catalog_read.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
-
-static bool cluster_keeps_dates(struct worker *worker)
-{
-    struct catalog_txn txn;
-    unsigned level;
-
-    catalog_read(worker->catalog, &txn);
-    level = catalog_level(&txn);
-    catalog_read_end(&txn);
-    return level >= LEVEL_7;
-}
 
 bool pushed_at_read(struct exchange *exchange, struct pushed_at *out)
 {
@@ -31,7 +17,7 @@ bool pushed_at_read(struct exchange *exchange, struct pushed_at *out)
     uint64_t time_ms = 0, now_ms;
     ptrdiff_t end;
 
-    if (text.size == 0 || !cluster_keeps_dates(worker)) {
+    if (text.size == 0) {
         return true;
     }
     end = bytes_find(text, ';');

@@ -308,7 +308,7 @@ void upload_owner_find(struct exchange *exchange, enum upload_need need,
     } else if (upload_id_is_movable(worker, uuid, exchange_named(exchange),
                                     exchange_actor(exchange))) {
         search_start(exchange, member, need, serve);
-    } else if (upload_id_may_have_moved(worker, uuid)) {
+    } else if (upload_id_may_have_moved(uuid)) {
         /* Its key may have been forgotten. It can still find its upload, but cannot begin one. */
         search_start(exchange, member, UPLOAD_NEEDS_BYTES, serve);
     } else if (member != peers_self(worker->peers)) {

@@ -81,15 +81,6 @@ static void settle(const char *host, const char *given, char listen[TEXT_MAX],
     }
 }
 
-void addresses_keep_number(const char *before, struct node_identity *identity)
-{
-    if (!address_is_name(identity->raft_address)) {
-        identity->raft_before[0] = '\0';
-    } else if (!address_is_name(before) && !address_is_loopback(before)) {
-        snprintf(identity->raft_before, sizeof identity->raft_before, "%s", before);
-    }
-}
-
 bool addresses_recall_scheme(struct config *config)
 {
     struct node_identity identity;
@@ -133,7 +124,6 @@ bool addresses_settle(const struct config *config, struct node_identity *identit
 
     settle(config->address, config->raft_listen, identity->raft_listen, identity->raft_address);
     settle(config->address, config->data_listen, identity->data_listen, identity->data_address);
-    addresses_keep_number(before.raft_address, identity);
     snprintf(identity->listen, TEXT_MAX, "%s", config->has_listen ? config->listen : before.listen);
     /* Once a node has served TLS, removing a line of its configuration must not end that. */
     if (identity->plain_http == PLAIN_HTTP_ALWAYS &&

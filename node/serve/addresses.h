@@ -25,8 +25,5 @@ bool addresses_recall_scheme(struct config *config);
 void addresses_recall(struct config *config);
 /* For a member that starts. True: the identity changed, and node.json must be written. */
 bool addresses_settle(const struct config *config, struct node_identity *identity);
-/* before: the previous raft_address. If a name has replaced an IP address, members of earlier
- * versions still need the latter. */
-void addresses_keep_number(const char *before, struct node_identity *identity);
 
 #endif

@@ -26,7 +26,6 @@
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
 #include "store/catalog/members.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -392,7 +391,7 @@ static void tell(struct renewal *renewal, const struct consensus_status *log)
 
     snprintf(actor, sizeof actor, "node/%s", node->self.name);
     catalog_read(node->catalog, &txn);
-    is_known = cluster_cas_read(&txn, &cas) == OK && catalog_level(&txn) >= LEVEL_6 &&
+    is_known = cluster_cas_read(&txn, &cas) == OK && catalog_level(&txn) >= LEVEL_FLOOR &&
                catalog_member(&txn, node->self.id, &member) == OK;
     if (is_known) {
         own_certificates(node, &cas, &own);

@@ -31,10 +31,8 @@
 #include "store/blobs/blob_store.h"
 #include "store/blobs/transit.h"
 #include "store/catalog/catalog_read.h"
-#include "store/catalog/level.h"
 #include "store/catalog/machine/catalog.h"
 #include "store/catalog/members.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <limits.h>
@@ -215,33 +213,6 @@ static enum error begin_again(struct node *node, struct reason *why)
     return error == OK ? process_reexec(why) : error;
 }
 
-/* The address in the hello, where others reach this member. A member of an earlier version would
- * accept a name but could not look it up: until all members support names, this is the last IP
- * address. */
-static const char *told_address(struct node *node)
-{
-    struct node_identity *identity = &node->files->identity;
-    struct catalog_txn txn;
-    struct reason why;
-    unsigned level;
-
-    if (identity->raft_before[0] == '\0') {
-        return identity->raft_address;
-    }
-    catalog_read(node->catalog, &txn);
-    level = catalog_level(&txn);
-    catalog_read_end(&txn);
-    if (level < LEVEL_6) {
-        return identity->raft_before;
-    }
-    /* Permanently: after a crash, the catalog does not know the level at first. */
-    identity->raft_before[0] = '\0';
-    if (cluster_files_move(node->files, &why) != OK) {
-        LOG_WARN("this node's addresses were not saved: %s", why.text);
-    }
-    return identity->raft_address;
-}
-
 static uint64_t log_borrowed_space(void *data)
 {
     return transit_borrowed(((struct node *)data)->blobs);
@@ -255,7 +226,7 @@ static enum error open_log(struct node *node, struct reason *why)
         .directory = node->config->data_dir,
         .id = identity->member,
         .cluster = identity->cluster,
-        .address = told_address(node),
+        .address = identity->raft_address,
         .listen = identity->raft_listen,
         .places = node->config->join_peers.items,
         .n_places = node->config->join_peers.n,

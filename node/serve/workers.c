@@ -244,6 +244,7 @@ static enum error open_worker(struct node *node, struct worker *worker, struct r
 
     worker->node = node;
     worker->self = &node->self;
+    worker->may_be_below_floor = true;
     worker->first = &node->workers[0];
     worker->control = node->control;
     worker->catalog = node->catalog;

@@ -8,7 +8,6 @@
 #include "promotion/plans/plan.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/command.h"
-#include "store/catalog/replay.h"
 
 void promotion_id_make(uint64_t wall_ms, char id[PROMOTION_ID_SIZE + 1])
 {
@@ -126,22 +125,10 @@ void command_promotion_decide(struct buffer *out, const struct command_id *id, s
     pack_digest(out, plan_hash);
 }
 
-void command_promotion_commit(struct buffer *out, const struct command_id *id, struct bytes actor,
-                              struct bytes promotion)
-{
-    command_begin(out, COMMAND_PROMOTION_COMMIT, id, actor);
-    pack_array(out, 1);
-    pack_string(out, promotion);
-}
-
 void command_promotion_commit_checked(struct buffer *out, const struct command_id *id,
                                       struct bytes actor, struct bytes promotion,
-                                      const struct digest *checked, unsigned level)
+                                      const struct digest *checked)
 {
-    if (level < LEVEL_8) {
-        command_promotion_commit(out, id, actor, promotion);
-        return;
-    }
     command_begin(out, COMMAND_PROMOTION_COMMIT, id, actor);
     pack_array(out, 2);
     pack_string(out, promotion);

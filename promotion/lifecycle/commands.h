@@ -42,15 +42,11 @@ void command_promotion_create_linked(struct buffer *out, const struct command_id
 void command_promotion_decide(struct buffer *out, const struct command_id *id, struct bytes actor,
                               struct bytes promotion, bool is_approval, struct bytes comment,
                               const struct digest *plan_hash);
-/* The form of the levels below LEVEL_8: it commits without asking for a check. */
-void command_promotion_commit(struct buffer *out, const struct command_id *id, struct bytes actor,
-                              struct bytes promotion);
 /* checked: the hash of the plan whose files were just read (node/content/pull_check.h). With
- * another plan or with algorithm 0, the command does all that is due except the commit itself.
- * level: the cluster's; below LEVEL_8 this is command_promotion_commit(). */
+ * another plan or with algorithm 0, the command does all that is due except the commit itself. */
 void command_promotion_commit_checked(struct buffer *out, const struct command_id *id,
                                       struct bytes actor, struct bytes promotion,
-                                      const struct digest *checked, unsigned level);
+                                      const struct digest *checked);
 /* Record what that check waits for, under a code of promotion/evaluation/storage.h. An empty text
  * removes the note. Needs LEVEL_8. */
 void command_promotion_note(struct buffer *out, const struct command_id *id, struct bytes actor,

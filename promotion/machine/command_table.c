@@ -5,8 +5,8 @@
 #include "promotion/gates/gate_kinds.h"
 #include "promotion/lifecycle/create.h"
 #include "promotion/lifecycle/linked_decide.h"
-#include "promotion/lifecycle/release_migration.h"
 #include "promotion/migrations/level_12.h"
+#include "promotion/migrations/release_migration.h"
 #include "promotion/record/apply.h"
 #include "promotion/scans/scan_record.h"
 #include "store/catalog/command.h"
@@ -23,7 +23,8 @@ const struct command_row promotion_commands[] = {
      LEVEL_8},
     {COMMAND_PROMOTION_CREATE_ROLLBACK, "promotion.create-rollback",
      apply_promotion_create_rollback, LEVEL_9},
-    {COMMAND_RELEASES_MIGRATE, "releases.migrate", apply_releases_migrate, LEVEL_9},
+    {COMMAND_RELEASES_MIGRATE, "releases.migrate", apply_releases_migrate, LEVEL_9,
+     .upgrade = release_migration_begin},
     {COMMAND_PROMOTION_COMMIT, "promotion.commit", apply_promotion_commit,
      .body_level = needs_level_11},
     {COMMAND_PROMOTION_CANCEL, "promotion.cancel", apply_promotion_cancel},

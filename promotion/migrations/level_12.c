@@ -180,10 +180,7 @@ void level_12_audit_defaults(const struct command_context *context, unsigned for
     if (former_level >= LEVEL_12 || catalog_level(context->txn) < LEVEL_12) {
         return;
     }
-    /* A new cluster also begins at the first level, but has never had other defaults. */
-    if (former_level > LEVEL_FIRST) {
-        audit_cluster(context);
-    }
+    audit_cluster(context);
     audit_retention_rules(context);
     audit_untagged_limits(context);
     audit_remotes(context);

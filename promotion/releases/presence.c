@@ -4,7 +4,7 @@
 #include "base/digest.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/releases/environment.h"
-#include "promotion/releases/level_8.h"
+#include "promotion/releases/migrations/level_8.h"
 #include "promotion/releases/withdrawals.h"
 #include "store/catalog/replay.h"
 

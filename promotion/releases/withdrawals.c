@@ -12,6 +12,7 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
+#include "store/catalog/migrations/releases_cursor.h"
 #include "store/catalog/replay.h"
 
 #include <stdio.h>

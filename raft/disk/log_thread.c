@@ -486,6 +486,11 @@ static void process(struct log_thread *log, struct log_request *request)
         trim(log, request->index); /* First, because it may free the space for the next segment. */
         begin_or_roll(log);
         break;
+    case LOG_ROLL:
+        commit_batch(log);
+        (void)try_roll(log); /* If the log stops first, the next start asks again. */
+        begin_or_roll(log);
+        break;
     case LOG_VOTE:
         IMPOSSIBLE("a vote in the queue of the log");
     }

@@ -30,6 +30,7 @@ enum log_request_kind {
     LOG_TRUNCATE, /* Entries from index on are gone. */
     LOG_RESTART,  /* All entries are gone, the next one is index. */
     LOG_TRIM,     /* Entries below index are no longer needed. */
+    LOG_ROLL,     /* Later entries go into a new segment. */
     LOG_VOTE      /* Store term and vote. */
 };
 

@@ -342,7 +342,7 @@ void storage_load(struct storage *storage, raft_term *term, raft_id *voted_for,
     *term = storage->term;
     *voted_for = storage->voted_for;
     *snapshot = storage_snapshot_get(storage);
-    *start_index = loaded->start_index;
+    *start_index = storage->first_index = loaded->start_index;
     *entries = loaded->entries;
     *n_entries = loaded->n;
     POST(*start_index <= storage->newest.index + 1);
@@ -529,6 +529,21 @@ void storage_truncate(struct storage *storage, raft_index index)
     queue_simple(storage, LOG_TRUNCATE, index);
 }
 
+void storage_roll(struct storage *storage)
+{
+    PRE(storage->is_loaded && !storage->is_closing);
+    queue_simple(storage, LOG_ROLL, storage->next_index);
+}
+
+void storage_forget(struct storage *storage, uint64_t index)
+{
+    PRE(storage->is_loaded && !storage->is_closing && index < storage->newest.index);
+    if (storage->first_index <= index) {
+        storage->first_index = index + 1;
+        storage_trim(storage, index + 1);
+    }
+}
+
 /* --- the commit index ------------------------------------------------------------------------ */
 
 static void mark_work(uv_work_t *work)
@@ -599,7 +614,8 @@ enum storage_files storage_files(struct storage *storage)
 
 void storage_status(struct storage *storage, struct storage_status *out)
 {
-    *out = (struct storage_status){.last_index = storage->next_index - 1,
+    *out = (struct storage_status){.first_index = storage->first_index,
+                                   .last_index = storage->next_index - 1,
                                    .snapshot_index = storage->newest.index,
                                    .snapshot_bytes = storage->newest.file_size,
                                    .repaired = storage->repaired};

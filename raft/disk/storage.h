@@ -112,6 +112,11 @@ void storage_append(struct storage *storage, struct raft_io_append *req,
 /* raft_io.truncate: drop entries from index on. Keeps its order among appends, and becomes durable
  * with the next one. */
 void storage_truncate(struct storage *storage, raft_index index);
+/* Continues the log in a new segment, so that all entries so far can be deleted. */
+void storage_roll(struct storage *storage);
+/* Deletes the entries up to index, which was the last one at a call of storage_roll(). Both
+ * snapshots must contain them. */
+void storage_forget(struct storage *storage, uint64_t index);
 
 /* --- snapshots ------------------------------------------------------------------------------- */
 
@@ -145,11 +150,12 @@ struct storage_snapshot {
 /* --- status ---------------------------------------------------------------------------------- */
 
 struct storage_status {
-    uint64_t last_index;               /* The last one appended, synced or not. */
-    uint64_t snapshot_index;           /* 0: none. */
-    uint64_t log_bytes;                /* Segments and spare on disk. */
-    uint64_t snapshot_bytes;           /* The newest. */
-    uint64_t syncs;                    /* The number of log syncs since the storage was opened. */
+    uint64_t first_index;    /* The disk has no earlier entry. It may lack later ones, too. */
+    uint64_t last_index;     /* The last one appended, synced or not. */
+    uint64_t snapshot_index; /* 0: none. */
+    uint64_t log_bytes;      /* Segments and spare on disk. */
+    uint64_t snapshot_bytes; /* The newest. */
+    uint64_t syncs;          /* The number of log syncs since the storage was opened. */
     uint64_t sync_p50_us, sync_p99_us; /* Percentiles of the last 1,024 sync times. */
     uint64_t sync_sum_us, sync_classes[FSYNC_CLASSES_N];
     bool is_low_space;

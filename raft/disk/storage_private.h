@@ -43,7 +43,7 @@ struct storage {
     unsigned n_votes;         /* Requests that it has not finished. */
     struct log_loaded loaded; /* Until storage_load(). */
     struct log_thread log;    /* From storage_load() on. */
-    uint64_t next_index;
+    uint64_t first_index, next_index;
     struct snapshot_about newest; /* index 0: there is none. */
     uint64_t damaged_index; /* The index of the snapshot that last failed its check; 0: none. */
     struct incoming incoming;

@@ -591,7 +591,7 @@ static void install_after(uv_work_t *work, int status)
         return;
     }
     about_move(&storage->newest, &incoming->about);
-    storage->next_index = storage->newest.index + 1;
+    storage->first_index = storage->next_index = storage->newest.index + 1;
     incoming->request = request;
     incoming->restart =
         (struct log_request){.kind = LOG_RESTART, .index = storage->next_index, .cb = restart_done};

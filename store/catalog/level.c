@@ -21,6 +21,7 @@
 #include <stdio.h>
 
 #define LEVEL_KEY BYTES_LITERAL("level")
+#define INDEX_KEY BYTES_LITERAL("level-index")
 
 /* --- levels ----------------------------------------------------------------------------------- */
 
@@ -54,13 +55,6 @@ unsigned level_of_rows(const struct command_row *const *rows, size_t n)
     return level;
 }
 
-bool catalog_releases_are_due(struct catalog_txn *txn)
-{
-    struct bytes cursor;
-
-    return table_get(txn, TABLE_META, RELEASES_MIGRATION_KEY, &cursor) == OK;
-}
-
 unsigned needs_level_12(void)
 {
     return LEVEL_12;
@@ -91,6 +85,11 @@ uint64_t catalog_level_since(struct catalog_txn *txn, unsigned level)
     struct table_key key = since_key(level);
 
     return number_get(txn, TABLE_META, table_key_view(&key));
+}
+
+uint64_t catalog_level_index(struct catalog_txn *txn)
+{
+    return number_get(txn, TABLE_META, INDEX_KEY);
 }
 
 /* TABLE_MEMBER_LEVELS: id -> [level, version]. */
@@ -160,6 +159,25 @@ void level_describe(struct catalog_txn *txn, char text[LEVEL_TEXT_MAX])
 
 /* --- may a command be proposed? --------------------------------------------------------------- */
 
+enum error catalog_floor_check(struct catalog_txn *txn, struct reason *why)
+{
+    struct level_range range;
+
+    if (catalog_level(txn) >= LEVEL_FLOOR) {
+        return OK;
+    }
+    range = level_range(txn);
+    if (range.lowest >= LEVEL_FLOOR) {
+        return fail(why, ERROR_UNAVAILABLE, "this node is still catching up with the log");
+    }
+    return fail(why, ERROR_UNAVAILABLE,
+                "the cluster is at feature level %u, and this version serves it only from level %u "
+                "on: upgrade and start all other nodes, beginning with " BYTES_FMT
+                ". If that node is lost, run `caisson node delete " BYTES_FMT "`",
+                catalog_level(txn), LEVEL_FLOOR, BYTES_ARG(range.lowest_name),
+                BYTES_ARG(range.lowest_name));
+}
+
 static enum error refuse_row(struct catalog_txn *txn, const struct command_row *row,
                              struct reason *why)
 {
@@ -202,11 +220,11 @@ enum error catalog_may_propose(struct catalog *catalog, struct bytes command, st
         return fail(why, ERROR_UNSUPPORTED, "command kind %u is unknown to this program",
                     (unsigned)kind);
     }
-    if (level_of_row(row) == LEVEL_FIRST) {
-        return OK;
-    }
     catalog_read(catalog, &txn);
-    if (level_of_row(row) > catalog_level(&txn)) {
+    if (kind != COMMAND_MEMBER_ANNOUNCE && kind != COMMAND_MEMBER_REMOVE) {
+        error = catalog_floor_check(&txn, why);
+    }
+    if (error == OK && level_of_row(row) > catalog_level(&txn)) {
         error = refuse_row(&txn, row, why);
     }
     catalog_read_end(&txn);
@@ -244,37 +262,54 @@ void command_member_announce(struct buffer *out, const struct command_id *id, st
     pack_string(out, version);
 }
 
+static void level_store(const struct command_context *context, unsigned level)
+{
+    struct catalog_txn *txn = context->txn;
+
+    for (unsigned reached = catalog_level(txn) + 1; reached <= level; reached++) {
+        if (reached >= LEVEL_3) {
+            struct table_key key = since_key(reached);
+
+            number_put(txn, TABLE_META, table_key_view(&key), context->stamp_ms);
+        }
+    }
+    number_put(txn, TABLE_META, LEVEL_KEY, level);
+}
+
+void level_begin(const struct command_context *context, unsigned level)
+{
+    unsigned own = catalog_own_level(context->txn->catalog);
+
+    PRE(catalog_level(context->txn) == LEVEL_FIRST && level > LEVEL_FIRST);
+    if (level > own) {
+        fail_stop("the cluster was created at feature level %u, but this version supports only "
+                  "level %u: install that version here",
+                  level, own);
+    }
+    level_store(context, level);
+}
+
 /* Raise the cluster's level to the lowest that any member has announced; it never falls. A program
  * that is too old for the new level stops here, instead of at the first unknown command. */
 static void level_raise(const struct command_context *context)
 {
     struct catalog_txn *txn = context->txn;
-    unsigned own = catalog_own_level(txn->catalog), former = catalog_level(txn), level;
+    unsigned own = catalog_own_level(txn->catalog), former = catalog_level(txn);
     char versions[LEVEL_TEXT_MAX];
     struct level_range range = level_range(txn);
 
     if (range.lowest == UINT32_MAX || range.lowest <= former) {
         return;
     }
-    for (level = former + 1; level <= range.lowest && level <= own; level++) {
-        if (level >= LEVEL_3) {
-            struct table_key key = since_key(level);
-
-            number_put(txn, TABLE_META, table_key_view(&key), context->stamp_ms);
-        }
-        if (level == LEVEL_6 && table_count(txn, TABLE_TAGS) > 0) {
-            table_put(txn, TABLE_META, TAG_ORDER_KEY, BYTES_NONE);
-        }
-        if (level == LEVEL_9 && table_count(txn, TABLE_PROMOTIONS) > 0) {
-            table_put(txn, TABLE_META, RELEASES_MIGRATION_KEY, BYTES_NONE);
-        }
-    }
-    number_put(txn, TABLE_META, LEVEL_KEY, range.lowest);
     if (range.lowest > own) {
         level_describe(txn, versions);
         fail_stop("the cluster is moving to feature level %u, but this version supports only level "
                   "%u. %s: install that version here",
                   range.lowest, own, versions);
+    }
+    level_store(context, range.lowest);
+    if (range.lowest >= LEVEL_12) {
+        number_put(txn, TABLE_META, INDEX_KEY, context->index);
     }
     for (size_t i = 0; i < txn->catalog->n_rows; i++) {
         if (txn->catalog->rows[i]->upgrade != NULL) {

@@ -12,7 +12,10 @@
  * member announced, and never falls. A command is proposed, and takes effect, only when the
  * cluster's level is at least that of its kind: then every member that will ever apply it knows it.
  * A program whose own level is below the cluster's does not run. A member that has not announced a
- * level keeps the cluster's from rising. */
+ * level keeps the cluster's from rising.
+ *
+ * A new cluster begins at its program's level. One that is below LEVEL_FLOOR replays its log, votes
+ * and announces levels, but is not served, so only apply needs the rules of those levels. */
 
 struct catalog;
 struct catalog_txn;
@@ -20,6 +23,8 @@ struct catalog_txn;
 constexpr unsigned LEVEL_FIRST = 1;
 /* The level of version 0.12. Those of earlier releases are in store/catalog/replay.h. */
 constexpr unsigned LEVEL_12 = 12;
+/* The lowest level that this program serves, which is that of the previous release. */
+constexpr unsigned LEVEL_FLOOR = 11;
 constexpr unsigned LEVEL_MAX = 1000000;
 constexpr int VERSION_MAX = 63;
 constexpr int LEVEL_TEXT_MAX = 160;
@@ -35,8 +40,11 @@ unsigned catalog_own_level(const struct catalog *catalog);
 unsigned catalog_level(struct catalog_txn *txn);
 /* The log's time when the cluster reached the level; known from LEVEL_3 on, 0 for others. */
 uint64_t catalog_level_since(struct catalog_txn *txn, unsigned level);
-/* Does the leader still have to propose releases.migrate? */
-bool catalog_releases_are_due(struct catalog_txn *txn);
+/* The index of the log entry that last raised the level. 0: none has, at least since LEVEL_12. */
+uint64_t catalog_level_index(struct catalog_txn *txn);
+/* ERROR_UNAVAILABLE: the level is below LEVEL_FLOOR, and why says what the operator must do. A view
+ * that is behind the log, as during a replay, can be below it although the cluster is not. */
+enum error catalog_floor_check(struct catalog_txn *txn, struct reason *why);
 
 /* Returns LEVEL_12, for body_level in command rows. */
 unsigned needs_level_12(void);
@@ -46,20 +54,14 @@ enum error catalog_member_level(struct catalog_txn *txn, uint64_t id, unsigned *
                                 struct bytes *version);
 
 /* May the command be proposed now? ERROR_UNSUPPORTED: why names the member that is too old or has
- * not announced a level. From any thread; cheap for kinds of the first level. */
+ * not announced a level. ERROR_UNAVAILABLE: as catalog_floor_check(), for all commands except those
+ * that can raise the level. From any thread. */
 enum error catalog_may_propose(struct catalog *catalog, struct bytes command, struct reason *why);
 
 void command_member_announce(struct buffer *out, const struct command_id *id, struct bytes actor,
                              uint64_t member, unsigned level, struct bytes version);
 
 /* --- for the catalog's own files -------------------------------------------------------------- */
-
-/* In TABLE_META: tags from before LEVEL_6 have no place in the order by time yet
- * (store/catalog/content/newest.c). */
-#define TAG_ORDER_KEY BYTES_LITERAL("tag-order-cursor")
-/* In TABLE_META: the releases from before LEVEL_9 are not all recorded yet
- * (promotion/lifecycle/release_migration.h). */
-#define RELEASES_MIGRATION_KEY BYTES_LITERAL("releases-cursor")
 
 /* Fails the outcome unless the cluster's level is at least the row's. */
 bool level_allows(struct catalog_txn *txn, const struct command_row *row, struct outcome *outcome);
@@ -68,6 +70,8 @@ enum error level_check(struct catalog *catalog, struct reason *why);
 /* "node-2 runs 0.3.0 (level 4)": the member that announced the highest level. */
 void level_describe(struct catalog_txn *txn, char text[LEVEL_TEXT_MAX]);
 
+/* In cluster.create, before anything else is stored: the cluster begins at this level. */
+void level_begin(const struct command_context *context, unsigned level);
 /* A member left: remove its announcement, which may have kept the cluster's level from rising. */
 void level_member_left(const struct command_context *context, uint64_t id);
 

@@ -7,7 +7,7 @@
 
 bool replays_below(struct catalog_txn *txn, unsigned level)
 {
-    CHECK(level < LEVEL_12);
+    PRE(level <= LEVEL_FLOOR);
     return catalog_level(txn) < level;
 }
 

@@ -116,7 +116,7 @@ static void set_up(struct load *load)
     struct buffer command = new_command(), globs = new_command();
     struct retention_rule rule = {.name = BYTES_LITERAL("builds"), .newest = NEWEST};
 
-    command_cluster_create(&command, &id, &cluster, &member, NULL);
+    command_cluster_create(&command, &id, &cluster, &member, NULL, LEVEL_FIRST);
     apply(load, &command);
     command = new_command();
     id = next_id(load);

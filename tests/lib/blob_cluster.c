@@ -3,6 +3,7 @@
 #include "base/memory.h"
 #include "node/core/config.h"
 #include "node/core/self.h"
+#include "store/catalog/level.h"
 
 struct test_cluster cluster = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
@@ -344,7 +345,7 @@ static void cluster_members(void)
 
             record.ca_certificate = buffer_view(&cluster.ca);
             record.ca_key = buffer_view(&cluster.ca_key);
-            command_cluster_create(&command, &id, &record, &member, NULL);
+            command_cluster_create(&command, &id, &record, &member, NULL, LEVEL_FIRST);
             cluster_command(&command);
             buffer_init(&command, COMMAND_SIZE_MAX);
             command_id_make(&id);

@@ -2,6 +2,7 @@
 
 #include "store/catalog/content/deleted.h"
 #include "store/catalog/repositories/removal.h"
+#include "tests/lib/old_commands.h"
 
 uint64_t fuzz_number(struct fuzz *fuzz, uint64_t below)
 {

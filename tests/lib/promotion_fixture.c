@@ -1,5 +1,7 @@
 #include "tests/lib/promotion_fixture.h"
 #include "promotion/policy/policy.h"
+#include "store/catalog/level.h"
+#include "tests/lib/old_commands.h"
 
 void shop_account(struct catalog_fixture *fixture, const char *name, const char *glob,
                   unsigned actions, const char *person)
@@ -45,7 +47,7 @@ static void shop_cluster(struct catalog_fixture *fixture)
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 
-    command_cluster_create(&command, &id, &cluster, &member, NULL);
+    command_cluster_create(&command, &id, &cluster, &member, NULL, LEVEL_FIRST);
     assert_int_equal(fixture_apply(fixture, &command), OK);
 }
 

@@ -9,6 +9,7 @@
 #include "store/catalog/scans/scan_commands.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
+#include "tests/lib/old_commands.h"
 
 static struct scanner_record trivy(void)
 {

@@ -1,11 +1,12 @@
 #include "tests/lib/release_fixture.h"
 
-#include "promotion/lifecycle/release_migration.h"
+#include "promotion/migrations/release_migration.h"
 #include "promotion/pipelines/policy_load.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/revisions.h"
 #include "promotion/releases/rollback.h"
 #include "promotion/releases/rollback_choice.h"
+#include "store/catalog/migrations/releases_cursor.h"
 #include "store/catalog/replay.h"
 
 #include <stdio.h>

@@ -2,7 +2,7 @@
  * and one command kind of the next feature level (next.note keeps a text), with a route to use it.
  * Linked into build/caisson-next, which is not installed.
  *
- * With CAISSON_TEST_LEVEL=2 in the environment it is an earlier version instead: without the
+ * With CAISSON_TEST_LEVEL=11 in the environment it is the previous version instead: without the
  * command kinds of later levels, so that the cluster stays at that level for as long as it is a
  * member. */
 

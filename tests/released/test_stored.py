@@ -45,7 +45,6 @@ def test_evidence_is_verified_again_when_the_last_node_comes_late():
     with contextlib.closing(stored.Stored(archive)) as cluster:
         for node in (1, 2):
             cluster.restart(node)
-        cluster.wait_ready([1, 2])
         caisson.let_pass(3)
         assert cluster.status()["level"] == 10
         cluster.start()

@@ -16,7 +16,7 @@
 
 constexpr unsigned WORD_MAX = 255; /* The maximum size of an id or a claim's name, in bytes. */
 
-static const char *const new_settings[] = {
+static const char *const keys_for_people[] = {
     "device_client_id", "client_auth", "name_claim", "groups_claim", "recheck", "lapse", NULL};
 
 static enum client_auth client_auth_of(struct bytes text)
@@ -185,7 +185,7 @@ static void set_text(json_t *object, const char *key, const char *value)
 /* Copy the settings that are only about logins of people. */
 static enum error take_for_people(const json_t *body, json_t *settings, struct reason *why)
 {
-    for (const char *const *key = new_settings; *key != NULL; key++) {
+    for (const char *const *key = keys_for_people; *key != NULL; key++) {
         struct bytes value = json_member_bytes(body, *key);
         bool is_auth = strcmp(*key, "client_auth") == 0;
 
@@ -206,17 +206,6 @@ static enum error take_for_people(const json_t *body, json_t *settings, struct r
         set_text(settings, *key, json_member_string(body, *key));
     }
     return OK;
-}
-
-const char *issuer_new_setting(const json_t *settings)
-{
-    const char *const *key = new_settings;
-
-    while (*key != NULL && (json_member_string(settings, *key) == NULL ||
-                            bytes_equal_string(json_member_bytes(settings, *key), "auto"))) {
-        key++;
-    }
-    return *key;
 }
 
 enum error issuer_settings(const json_t *body, struct bytes name, struct buffer *out,

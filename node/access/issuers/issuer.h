@@ -67,8 +67,6 @@ enum error issuer_secrets_seal(struct catalog_txn *txn, const struct issuer_secr
  * sentence. */
 enum error issuer_settings(const json_t *body, struct bytes name, struct buffer *out,
                            struct reason *why);
-/* A member of such settings that nodes below LEVEL_7 would ignore; NULL: none. */
-const char *issuer_new_setting(const json_t *settings);
 /* Accepts "https://...", and "http://..." on this machine, where nobody else can change the
  * response. */
 enum error issuer_url_check(const char *url, const char *what, struct reason *why);

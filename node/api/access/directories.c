@@ -14,8 +14,6 @@
 #include "node/core/cluster_seal.h"
 #include "node/http/exchange.h"
 #include "store/catalog/access/providers.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
@@ -144,20 +142,6 @@ static enum error seal_password(struct api_call *call, bool has_user, struct buf
                 "password_file)");
 }
 
-/* Older members would ignore these settings, and let in people whom the filter keeps out. */
-static enum error check_level(struct api_call *call, const struct directory_settings *settings)
-{
-    const char *key = settings->user_filter[0] != '\0'       ? "user_filter"
-                      : settings->login_attribute[0] != '\0' ? "login_attribute"
-                      : settings->group_base[0] != '\0'      ? "group_base"
-                                                             : NULL;
-
-    return key == NULL || catalog_level(call->txn) >= LEVEL_7
-               ? OK
-               : fail(call->why, ERROR_UNSUPPORTED,
-                      "%s needs a newer version on all nodes: upgrade them first", key);
-}
-
 enum error directory_put(struct api_call *call)
 {
     static const char *const texts[] = {"url",         "user",       "base",
@@ -185,9 +169,6 @@ enum error directory_put(struct api_call *call)
     }
     if (error == OK) {
         error = directory_settings_read(call->body, &settings, call->why);
-    }
-    if (error == OK) {
-        error = check_level(call, &settings);
     }
     if (error == OK) {
         error = seal_password(call, settings.user[0] != '\0', &secret);

@@ -21,8 +21,6 @@
 #include "node/http/response.h"
 #include "store/catalog/access/providers.h"
 #include "store/catalog/catalog_read.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
@@ -237,16 +235,6 @@ static enum error take_secrets(struct api_call *call, const struct identity_prov
     return error;
 }
 
-static enum error check_level(struct api_call *call)
-{
-    const char *key = issuer_new_setting(call->body);
-
-    return key == NULL || catalog_level(call->txn) >= LEVEL_7
-               ? OK
-               : fail(call->why, ERROR_UNSUPPORTED,
-                      "%s needs a newer version on all nodes: upgrade them first", key);
-}
-
 /* Does the change give the issuer another URL? */
 static bool is_moved(const struct identity_provider *old, const struct identity_provider *provider)
 {
@@ -315,7 +303,6 @@ enum error issuer_put(struct api_call *call)
     error = error != OK ? error : take_settings(call->body, call->name, &settings, call->why);
     error = error != OK ? error
                         : json_body_check_name(call->body, "the issuer", call->name, call->why);
-    error = error != OK ? error : check_level(call);
     provider.settings = buffer_view(&settings);
     /* Rules for an issuer of tokens do not work for one of certificates, and vice versa. */
     if (error == OK && exists && is_authority(&old) != is_authority(&provider)) {

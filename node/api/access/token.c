@@ -33,9 +33,7 @@
 #include "store/catalog/access/token_keys.h"
 #include "store/catalog/access/users.h"
 #include "store/catalog/catalog_read.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/repositories/resolution.h"
 #include "store/catalog/table.h"
 
@@ -267,11 +265,9 @@ static enum error write_tokens(struct exchange *exchange, struct catalog_txn *tx
     if (catalog_token_key(txn, 0, &key) != OK) {
         return ERROR_UNAVAILABLE;
     }
-    /* Refresh tokens are issued only once all nodes support POST /token, which Docker uses to send
-     * them. Robots get no refresh tokens, because their keys expire. */
+    /* Robots get no refresh tokens, because their keys expire. */
     if (user.revision != 0 && exchange_login_key(exchange).size == 0 &&
-        exchange_job(exchange) == NULL && catalog_level(txn) >= LEVEL_3 &&
-        wants_refresh_token(exchange)) {
+        exchange_job(exchange) == NULL && wants_refresh_token(exchange)) {
         (void)refresh_token_write(txn, &user, refresh);
     }
     return token_write(&key, user.name, user.revision, login_key, access, exchange_job(exchange),

@@ -26,10 +26,8 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/bucket_record.h"
 #include "store/catalog/content/holders.h"
-#include "store/catalog/level.h"
 #include "store/catalog/machine/catalog_snapshot.h"
 #include "store/catalog/machine/inventory.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
@@ -74,8 +72,7 @@ static enum error backup_delete(struct api_call *call)
     if (is_partial && is_complete) {
         return fail(call->why, ERROR_INVALID, "a backup is either complete or partial");
     }
-    /* Below that level, a partial backup ends without a record of its time. */
-    if (is_partial && catalog_level(call->txn) >= LEVEL_8) {
+    if (is_partial) {
         command_backup_partial(call->command, call->id, call->actor, call->name,
                                catalog_bucket(call->txn, &bucket) ? bucket.keep_deleted_ms : 0);
     } else {

@@ -13,8 +13,6 @@
 #include "node/registry/uploads.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/holders.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/repositories/blob_repair.h"
 #include "store/catalog/table.h"
 
@@ -88,11 +86,6 @@ static enum error check_repair(struct exchange *exchange, struct catalog_txn *tx
     if (length < 0 || (uint64_t)length != blob.size) {
         return fail(why, ERROR_INVALID, "Content-Length must be the content's size, %" PRIu64,
                     blob.size);
-    }
-    if (catalog_level(txn) < LEVEL_8) {
-        return fail(why, ERROR_UNSUPPORTED,
-                    "not all nodes support repairs yet: finish the upgrade, or use `caisson image "
-                    "import --from-backup`");
     }
     return OK;
 }

@@ -18,8 +18,6 @@
 #include "store/catalog/bucket/objects.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/wanted_copies.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>
@@ -93,7 +91,6 @@ enum error bucket_put(struct api_call *call)
     struct bucket_settings settings;
     enum error error = bucket_settings_read(call->body, &settings, call->why);
 
-    error = error != OK ? error : bucket_level_check(call->txn, &settings.record, call->why);
     if (error != OK) {
         return error;
     }
@@ -132,8 +129,7 @@ bool bucket_needs_claim(struct catalog_txn *txn, json_t *body)
     struct bucket_settings settings;
     struct reason why;
 
-    return catalog_level(txn) >= LEVEL_7 && bucket_settings_read(body, &settings, &why) == OK &&
-           bucket_level_check(txn, &settings.record, &why) == OK &&
+    return bucket_settings_read(body, &settings, &why) == OK &&
            is_elsewhere(txn, &settings.record) &&
            (!catalog_has_bucket(txn) || (catalog_owns_bucket(txn) && !has_objects(txn)));
 }

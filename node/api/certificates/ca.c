@@ -18,9 +18,7 @@
 #include "store/catalog/access/authorities.h"
 #include "store/catalog/access/seal_secrets.h"
 #include "store/catalog/catalog_read.h"
-#include "store/catalog/level.h"
 #include "store/catalog/members.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 
 #include <string.h>
@@ -86,8 +84,8 @@ static enum error ca_view(struct api_call *call)
         json_array_append_new(list,
                               authority_json(call->txn, former.certificate, former.replaced_ms));
     }
-    call->answer = json_pack("{s:o, s:b, s:b}", "authorities", list, "rotates_keys",
-                             catalog_level(call->txn) >= LEVEL_9, "has_former_keys",
+    call->answer = json_pack("{s:o, s:b, s:b}", "authorities", list, "rotates_keys", true,
+                             "has_former_keys",
                              catalog_keys_replaced(call->txn) > catalog_keys_forgotten(call->txn));
     return OK;
 }

@@ -29,6 +29,9 @@ constexpr unsigned UNDER_WAY_MANY_MS = 30000;
 const struct problem_words problem_words[PROBLEM_KINDS_N] = {
     [PROBLEM_NO_QUORUM] = {"no_quorum", "Start the nodes that are down, or repair the network.",
                            true},
+    [PROBLEM_OLD_LEVEL] = {"old_level",
+                           "Upgrade and start all nodes. If one is lost, run caisson node delete.",
+                           true},
     [PROBLEM_TOO_FEW_DISKS] = {"too_few_disks",
                                "Repair the disks of the nodes that are not ready, and start those "
                                "that are down. Pulls continue on the other nodes.",
@@ -429,6 +432,10 @@ static void judge_members(struct judge *judge)
     }
     if (!judge->is_standby && !judge->view->log.has_quorum) {
         judge_no_quorum(judge);
+    } else if (!judge->is_standby && judge->view->is_below_floor) {
+        add(judge, PROBLEM_OLD_LEVEL, NULL, NULL,
+            "the cluster is at feature level %u, which this version does not serve",
+            judge->view->level);
     }
     for (size_t i = 0; i < judge->n; i++) {
         if (!judge->nodes[i].is_running) {

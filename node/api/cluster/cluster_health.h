@@ -19,6 +19,7 @@ constexpr unsigned CLUSTER_HEALTH_REPORT_COUNTS_MS = 5000;
 
 enum problem_kind {
     PROBLEM_NO_QUORUM,
+    PROBLEM_OLD_LEVEL,     /* The cluster is below LEVEL_FLOOR (store/catalog/level.h). */
     PROBLEM_TOO_FEW_DISKS, /* A majority answers, but no majority can store an entry. */
     PROBLEM_UNREACHABLE,   /* No member hears it, as far as this node can tell. */
     PROBLEM_UNFINISHED_JOIN,

@@ -1,6 +1,5 @@
 #include "node/api/cluster/cluster.h"
 
-#include "base/address.h"
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/error.h"
@@ -35,7 +34,6 @@
 #include "store/catalog/level.h"
 #include "store/catalog/member_labels.h"
 #include "store/catalog/members.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -333,34 +331,16 @@ static enum error check_level(struct joining *joining, struct reason *why)
     struct worker *worker = exchange_worker(joining->exchange);
     char versions[LEVEL_TEXT_MAX];
     struct catalog_txn txn;
+    enum error error;
     unsigned wanted;
 
     catalog_read(worker->catalog, &txn);
+    error = catalog_floor_check(&txn, why);
     wanted = catalog_level(&txn);
     level_describe(&txn, versions);
     catalog_read_end(&txn);
-    if (wanted < LEVEL_6 &&
-        (address_is_name(joining->raft_address) || address_is_name(joining->data_address) ||
-         address_is_name(joining->client_address))) {
-        /* Or the first member has not announced its version yet, and the node should ask again. */
-        return fail(why, ERROR_UNAVAILABLE,
-                    "some nodes run a version that cannot resolve host names: upgrade them first, "
-                    "or give this node an IP address");
-    }
-    if (wanted < LEVEL_7 && joining->is_witness) {
-        return fail(
-            why, ERROR_UNAVAILABLE,
-            "some nodes run a version that does not support witnesses (%s): upgrade them first",
-            versions);
-    }
-    if (wanted < LEVEL_8 && !label_change_is_empty(&joining->labels)) {
-        return fail(why, ERROR_UNAVAILABLE,
-                    "some nodes run a version that does not support zones, weights or nodes "
-                    "without a vote (%s): upgrade them first",
-                    versions);
-    }
-    if (level >= (int64_t)wanted) {
-        return OK;
+    if (error != OK || level >= (int64_t)wanted) {
+        return error;
     }
     return fail(why, ERROR_UNSUPPORTED,
                 "the cluster is at feature level %u, but the joining node supports only level "

@@ -18,11 +18,9 @@
 #include "store/catalog/access/joining.h"
 #include "store/catalog/content/movement.h"
 #include "store/catalog/content/settings.h"
-#include "store/catalog/level.h"
 #include "store/catalog/member_labels.h"
 #include "store/catalog/members.h"
 #include "store/catalog/placement.h"
-#include "store/catalog/replay.h"
 
 #include <inttypes.h>
 
@@ -147,19 +145,12 @@ static json_t *consequences(struct api_call *call, const struct label_change *ch
 static enum error read_change(struct api_call *call, struct label_change *change)
 {
     enum error error = label_change_read(call->body, change, call->why);
-    unsigned level = catalog_level(call->txn);
 
     if (error != OK) {
         return error;
     }
     if (label_change_is_empty(change)) {
         return fail(call->why, ERROR_INVALID, "specify at least one of zone, weight and votes");
-    }
-    if (level < LEVEL_8) {
-        return fail(call->why, ERROR_UNSUPPORTED,
-                    "zones, weights and nodes without a vote need feature level %u, and the "
-                    "cluster has level %u: upgrade all nodes first",
-                    LEVEL_8, level);
     }
     return OK;
 }

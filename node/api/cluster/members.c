@@ -27,7 +27,6 @@
 #include "store/catalog/departure.h"
 #include "store/catalog/level.h"
 #include "store/catalog/members.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <inttypes.h>
@@ -259,8 +258,9 @@ static enum error check_content(struct api_call *call, struct removal *removal)
 {
     enum error error;
 
+    /* Below the floor, no push can come to rely on the member. */
     if (!removal->is_announced && !exchange_is_dry_run(call->exchange) &&
-        catalog_level(call->txn) >= LEVEL_10) {
+        catalog_floor_check(call->txn, NULL) == OK) {
         command_member_depart(call->command, call->id, call->actor, removal->member);
         removal->is_announced = call->starts_again = true;
         return OK;

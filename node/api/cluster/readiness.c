@@ -15,6 +15,7 @@
 #include "node/content/repair_backlog.h"
 #include "node/content/upkeep/upkeep.h"
 #include "node/core/control/control.h"
+#include "node/core/control/floor.h"
 #include "node/core/control/periodic.h"
 #include "node/core/control/site_link.h"
 #include "node/core/self.h"
@@ -41,6 +42,7 @@ constexpr unsigned HEAR_MS = 1250;
 constexpr unsigned REACH_PATIENCE_MS = 45000;
 constexpr unsigned STAND_IN_MS = 10000;
 constexpr unsigned COMPLAIN_MS = 30000;
+constexpr unsigned COMPLAIN_OF_FLOOR_MS = 3000; /* This wait does not end by itself. */
 constexpr unsigned COMPLAIN_AGAIN_MS = 300000;
 
 #define READY       "ready"
@@ -55,6 +57,7 @@ enum wait {
     WAIT_DISK,
     WAIT_QUORUM,
     WAIT_LOG,
+    WAIT_FLOOR,
     WAIT_CHECK,
     WAIT_REACH,
     WAIT_VOTE,
@@ -92,23 +95,36 @@ static uint64_t patience(uint64_t ms)
     return FAILPOINT_FAILS("readiness.short_times") ? ms / 15 : ms;
 }
 
-/* NULL: linearizable reads only wait for entries in progress, or pulls do not need them. */
-static const char *missing_of_log(const struct worker *worker, const struct consensus_status *log)
+static enum wait waits_for(enum wait wait, const char *text, struct reason *why)
 {
+    reason_set(why, "%s", text);
+    return wait;
+}
+
+/* WAIT_NONE: linearizable reads only wait for entries in progress, or pulls do not need them. */
+static enum wait wait_of_log(struct worker *worker, const struct consensus_status *log,
+                             struct reason *why)
+{
+    bool is_below_floor = floor_check(worker, why) != OK;
     uint64_t lag, age_ms;
 
     if (health_has_bad_disk(log->health) || log->health == HEALTH_WORKER_HANGS) {
-        return health_text(log->health);
+        return waits_for(WAIT_DISK, health_text(log->health), why);
     }
-    if (log->health != HEALTH_STUCK && site_link_allows_stale(worker->site_link, &age_ms)) {
-        return NULL;
+    if (!is_below_floor && log->health != HEALTH_STUCK &&
+        site_link_allows_stale(worker->site_link, &age_ms)) {
+        return WAIT_NONE;
     }
     if (!log->has_quorum) {
-        return "no quorum: too few nodes are reachable, or an election is in progress";
+        return waits_for(WAIT_QUORUM,
+                         "no quorum: too few nodes are reachable, or an election is in progress",
+                         why);
     }
-    return log->health == HEALTH_BEHIND || member_is_behind(log, log->id, &lag)
-               ? "catching up with the log"
-               : NULL;
+    if (log->health == HEALTH_BEHIND || member_is_behind(log, log->id, &lag) ||
+        (is_below_floor && log->progress.applied_index < log->progress.last_index)) {
+        return waits_for(WAIT_LOG, "catching up with the log", why);
+    }
+    return is_below_floor ? WAIT_FLOOR : WAIT_NONE;
 }
 
 static void publish(struct readiness *readiness, enum stage stage, enum wait wait,
@@ -270,12 +286,6 @@ static uint64_t look_at_content(struct readiness *readiness, const struct consen
 
 /* --- the job ---------------------------------------------------------------------------------- */
 
-/* The kind of what missing_of_log() found. */
-static enum wait wait_of_log(const struct consensus_status *log)
-{
-    return health_has_bad_disk(log->health) ? WAIT_DISK : !log->has_quorum ? WAIT_QUORUM : WAIT_LOG;
-}
-
 /* Kubernetes shows only the status of a probe, not its body, so the log tells each change of the
  * reason. Reasons can alternate quickly, so each kind appears at most once in COMPLAIN_AGAIN_MS. */
 static void complain(struct readiness *readiness, enum wait wait, const char *missing)
@@ -284,7 +294,8 @@ static void complain(struct readiness *readiness, enum wait wait, const char *mi
     uint64_t now = clock_monotonic_ms();
 
     if (missing[0] == '\0' || wait == complaints->last || now < complaints->again_ms[wait] ||
-        now - readiness->worker->self->started_ms < patience(COMPLAIN_MS)) {
+        now - readiness->worker->self->started_ms <
+            patience(wait == WAIT_FLOOR ? COMPLAIN_OF_FLOOR_MS : COMPLAIN_MS)) {
         return;
     }
     complaints->last = wait;
@@ -298,7 +309,8 @@ static void tick(struct periodic *job)
     struct readiness *readiness = container_of(job, struct readiness, job);
     struct consensus_status log;
     uint64_t next_ms = LOOK_LOG_MS;
-    const char *missing;
+    struct reason missing;
+    enum wait wait;
 
     control_status(readiness->worker->control, &log);
     other_cluster_tick(&readiness->other_cluster, &log);
@@ -306,15 +318,15 @@ static void tick(struct periodic *job)
         periodic_after(job, LOOK_SAFE_MS);
         return;
     }
-    missing = missing_of_log(readiness->worker, &log);
-    if (missing == NULL) {
+    wait = wait_of_log(readiness->worker, &log, &missing);
+    if (wait != WAIT_NONE) {
+        complain(readiness, wait, missing.text);
+    } else {
         next_ms = readiness->stage == STAGE_STARTED ? look_at_reach(readiness, &log)
                                                     : look_at_content(readiness, &log);
-    }
-    if (missing != NULL) {
-        complain(readiness, wait_of_log(&log), missing);
-    } else if (next_ms > 0) {
-        complain(readiness, readiness->wait, readiness->missing.text);
+        if (next_ms > 0) {
+            complain(readiness, readiness->wait, readiness->missing.text);
+        }
     }
     periodic_after(job, next_ms);
 }
@@ -368,11 +380,14 @@ static bool has_reached(struct worker *worker, enum stage wanted, struct reason 
 {
     struct readiness *readiness = worker->upkeep->readiness;
     struct consensus_status log;
+    struct reason missing;
     const char *text;
     bool is_good = false, is_stopping = worker->self->is_stopping;
 
     control_status(worker->control, &log);
-    text = is_stopping ? "stopping" : missing_of_log(worker, &log);
+    text = is_stopping                                        ? "stopping"
+           : wait_of_log(worker, &log, &missing) != WAIT_NONE ? missing.text
+                                                              : NULL;
     if (text == NULL && worker->self->awaits_certificate) {
         text = "issuing the certificate for clients";
     }

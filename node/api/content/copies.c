@@ -18,10 +18,8 @@
 #include "store/catalog/bucket/objects.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/settings.h"
-#include "store/catalog/level.h"
 #include "store/catalog/members.h"
 #include "store/catalog/placement.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #define PLACE "the number of copies"
@@ -196,11 +194,6 @@ static enum error read_store(struct api_call *call, enum content_store *store)
 
     if (is_given && !content_store_parse(json_member_bytes(call->body, "store"), store)) {
         return fail(call->why, ERROR_INVALID, "store must be disk, both or bucket");
-    }
-    /* Members of earlier levels cannot read such a command. */
-    if (*store != STORE_DISK && catalog_level(call->txn) < LEVEL_7) {
-        return fail(call->why, ERROR_INVALID,
-                    "the cluster has no bucket: see `caisson bucket create`");
     }
     return OK;
 }

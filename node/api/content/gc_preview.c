@@ -19,8 +19,6 @@
 #include "store/catalog/content/grace.h"
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/untagged.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
@@ -164,7 +162,7 @@ static json_t *waiting_json(const struct preview *preview, bool is_complete)
     catalog_collection_setting(preview->txn, &setting);
     duration_format_exact(setting.grace_ms, lease);
     return json_pack("{s:o, s:b, s:b, s:s}", "reasons", reasons, "is_complete", (int)is_complete,
-                     "can_release", (int)(catalog_level(preview->txn) >= LEVEL_10), "lease", lease);
+                     "can_release", true, "lease", lease);
 }
 
 json_t *gc_preview_json(struct worker *worker, struct catalog_txn *txn,

@@ -23,8 +23,6 @@
 #include "store/catalog/content/grace.h"
 #include "store/catalog/content/slow_pushes.h"
 #include "store/catalog/content/untagged.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>
@@ -172,7 +170,7 @@ static enum error release_post(struct api_call *call)
 {
     struct release *release = call->state;
 
-    if (exchange_is_dry_run(call->exchange) || catalog_level(call->txn) < LEVEL_10) {
+    if (exchange_is_dry_run(call->exchange)) {
         /* This ends no wait, but the caller learns whether a release would be accepted. */
         command_collection_release(call->command, call->id, call->actor, 0);
     } else if (!release->has_stamp) {

@@ -21,10 +21,8 @@
 #include "store/catalog/content/lease_holders.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/remotes.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/untagged_lifetime.h"
 #include "store/catalog/virtuals/owners.h"
 #include "store/catalog/virtuals/virtuals.h"
@@ -191,13 +189,6 @@ static enum error check_right(struct api_call *call, struct bytes repository)
                       BYTES_ARG(repository));
 }
 
-/* Extending in apply leaves no moment in which a longer lease of somebody else could be lost. */
-static void extend(struct api_call *call, const struct lease *lease)
-{
-    (catalog_level(call->txn) >= LEVEL_7 ? command_lease_extend : command_lease_put)(
-        call->command, call->id, call->actor, lease);
-}
-
 /* --- an image as a runtime names it ----------------------------------------------------------- */
 
 /* Does the repository have the image? The digest of a config becomes that of its newest image. */
@@ -275,18 +266,15 @@ static void sync_found(struct api_call *call, const struct request *request, str
                                     bytes_equal_string(api_query(call, "finishes"), "true")};
     uint64_t now_ms = lease->until_ms - request->for_ms,
              end_ms = catalog_lease_end(call->txn, lease);
-    bool has_holders = catalog_level(call->txn) >= LEVEL_9,
-         is_due = end_ms <= now_ms + request->for_ms / 2,
+    bool is_due = end_ms <= now_ms + request->for_ms / 2,
          is_live = end_ms > now_ms || catalog_lease_accounts(call->txn, lease).size > 0;
 
     if (!is_due && end_ms < lease->until_ms) {
         lease->until_ms = end_ms;
     }
-    if (!request->is_preview && has_holders &&
+    if (!request->is_preview &&
         (is_due || lease_sync_is_news(call->txn, call->actor, &sync, now_ms))) {
         command_lease_sync(call->command, call->id, call->actor, &sync);
-    } else if (!request->is_preview && is_due) {
-        extend(call, lease);
     }
     if (!is_due) {
         lease->until_ms = end_ms == UINT64_MAX ? 0 : end_ms;
@@ -296,7 +284,7 @@ static void sync_found(struct api_call *call, const struct request *request, str
                         json_string(!is_due   ? "unchanged"
                                     : is_live ? "renewed"
                                               : "taken"));
-    if (has_holders && sync.will_finish) {
+    if (sync.will_finish) {
         json_object_set_new(call->answer, "started_ms", json_integer((json_int_t)now_ms));
     }
 }
@@ -334,7 +322,8 @@ static enum error put_exactly(struct api_call *call, const struct lease *lease)
     if (may_end(call, lease->repository)) {
         command_lease_put(call->command, call->id, call->actor, lease);
     } else if (lease->until_ms == 0 || lease->until_ms >= catalog_lease_end(call->txn, lease)) {
-        extend(call, lease);
+        /* Extending in apply leaves no moment in which a longer lease could be lost. */
+        command_lease_extend(call->command, call->id, call->actor, lease);
     } else {
         return refuse_end(call, lease->repository);
     }

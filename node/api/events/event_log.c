@@ -24,8 +24,6 @@
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/events/event_log.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -277,11 +275,6 @@ static enum error read_request(const struct exchange *exchange, struct catalog_t
     if (error == OK) {
         error =
             read_patterns(exchange, "repositories", repositories_check, &reader->repositories, why);
-    }
-    /* An empty list would say that nothing has happened. */
-    if (error == OK && catalog_level(txn) < LEVEL_7) {
-        error = fail(why, ERROR_UNAVAILABLE,
-                     "the event log starts when all nodes run this version: see caisson node list");
     }
     return error != OK ? error : read_cursor(exchange, txn, &reader->after, why);
 }

@@ -16,9 +16,7 @@
 #include "store/catalog/events/event_log.h"
 #include "store/catalog/events/webhook_states.h"
 #include "store/catalog/events/webhooks.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
-#include "store/catalog/replay.h"
 
 #include <string.h>
 
@@ -293,14 +291,6 @@ enum error webhook_put(struct api_call *call)
     enum error error = body_read(call->txn, call->name, call->body, &body, call->why);
     bool is_of_gate = false;
 
-    if (error == OK && body.record.min_severity.size > 0 && catalog_level(call->txn) < LEVEL_8) {
-        error = fail(call->why, ERROR_INVALID,
-                     "not all nodes support min_severity yet: finish the upgrade, or omit it");
-    }
-    if (error == OK && body.record.format == WEBHOOK_JSON && catalog_level(call->txn) < LEVEL_11) {
-        error = fail(call->why, ERROR_INVALID,
-                     "not all nodes support the format json yet: finish the upgrade first");
-    }
     /* Whoever has a gate's secret can answer in place of its service. */
     if (error == OK && body.record.secret_header.size > 0) {
         error = webhook_secret_is_of_gate(call->txn, body.record.secret, &is_of_gate, call->why);

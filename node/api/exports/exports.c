@@ -171,7 +171,7 @@ static void record(struct api_call *call, const json_t *images)
         CHECK(json_array_append_new(texts, text) == 0);
         names[i] = bytes_of_string(json_string_value(text));
     }
-    transfer_record(call, &note);
+    command_transfer_note(call->command, call->id, call->actor, &note);
     json_decref(texts);
 }
 

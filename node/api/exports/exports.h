@@ -26,7 +26,4 @@ constexpr int EXPORT_IMAGES_MAX = 400;
  *                              a client states where the images came from that it pushed; 204 */
 extern const struct route routes_transfers[];
 
-/* Write the command that records the transfer; none below LEVEL_7. */
-void transfer_record(struct api_call *call, const struct transfer_note *note);
-
 #endif

@@ -10,16 +10,7 @@
 #include "node/http/remote_name.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/audit/transfers.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
-#include "store/catalog/replay.h"
-
-void transfer_record(struct api_call *call, const struct transfer_note *note)
-{
-    if (catalog_level(call->txn) >= LEVEL_7) {
-        command_transfer_note(call->command, call->id, call->actor, note);
-    }
-}
 
 static struct bytes name_at(const json_t *list, size_t i)
 {
@@ -76,7 +67,7 @@ static enum error transfer_post(struct api_call *call)
         }
     }
     if (error == OK) {
-        transfer_record(call, &note);
+        command_transfer_note(call->command, call->id, call->actor, &note);
     }
     return error;
 }

@@ -9,13 +9,12 @@
 #include "base/text/version.h"
 #include "node/api/lists/page.h"
 #include "promotion/record/attachment.h"
+#include "store/catalog/content/migrations/tag_order.h"
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/repository_record.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>
@@ -194,8 +193,7 @@ bool tags_stamp_read(struct catalog_txn *txn, struct bytes repository, struct ta
     struct newest_place newest;
     struct usage usage;
 
-    if (catalog_level(txn) < LEVEL_6 || catalog_order_is_due(txn) ||
-        catalog_repository(txn, repository, &record) != OK) {
+    if (catalog_order_is_due(txn) || catalog_repository(txn, repository, &record) != OK) {
         return false; /* The newest tag cannot be looked up. */
     }
     catalog_usage(txn, repository, &usage);

@@ -32,7 +32,6 @@
 #include "promotion/record/promotion.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -418,11 +417,9 @@ static void check_and_commit(struct promotion_call *call, const struct promotion
     struct catalog_txn txn;
     struct buffer command;
     struct command_id id;
-    unsigned level;
 
     call->commits++;
     catalog_read(worker->catalog, &txn);
-    level = catalog_level(&txn);
     call->check = pull_check_make(worker, &txn, promotion, evaluation);
     catalog_read_end(&txn);
     if (call->check != NULL) {
@@ -435,7 +432,7 @@ static void check_and_commit(struct promotion_call *call, const struct promotion
     command = api_command();
     command_id_make(&id);
     command_promotion_commit_checked(&command, &id, exchange_actor(call->exchange),
-                                     bytes_of_string(call->id), &(struct digest){}, level);
+                                     bytes_of_string(call->id), &(struct digest){});
     promotion_call_propose(call, &command, commit_applied);
 }
 

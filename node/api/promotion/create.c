@@ -33,8 +33,6 @@
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/shared_view.h"
 #include "store/catalog/table.h"
 
@@ -74,16 +72,6 @@ static void created(struct promotion_call *call, enum error error,
     exchange_forget_repositories(call->exchange); /* The promotion has its sources now. */
     exchange_set_header(call->exchange, "Location", "/api/v1/promotions/%s", call->id);
     promotion_call_evaluate_after(call, result);
-}
-
-/* Earlier versions cannot read this term, and have no forward_only for it to matter to. */
-static void drop_new_terms(struct promotion_call *call)
-{
-    struct catalog_txn txn;
-
-    catalog_read(exchange_worker(call->exchange)->catalog, &txn);
-    call->body.request.rollback.is_chosen &= catalog_level(&txn) >= LEVEL_10;
-    catalog_read_end(&txn);
 }
 
 static void propose_create(struct promotion_call *call)
@@ -328,15 +316,14 @@ static void create_body_cb(struct exchange *exchange, struct bytes text)
     struct reason why = {""};
     enum error error = promotion_body_parse(text, &call->body, &why);
 
-    if (error == OK && call->body.has_stage_list) {
-        error = linked_call_begin_create(call, &why);
-    }
     if (error != OK) {
         promotion_call_fail(call, error, &why);
         return;
     }
+    if (call->body.has_stage_list) {
+        linked_call_begin_create(call);
+    }
     expand_names(call);
-    drop_new_terms(call);
     if (!may_request(call)) {
         promotion_call_end(call);
         return;

@@ -11,8 +11,6 @@
 #include "store/catalog/access/rights.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/glob_pairs.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/stage_rules.h"
 #include "store/catalog/table.h"
 
@@ -149,11 +147,6 @@ enum error hold_check_new(struct api_call *call, struct hold *hold)
                               "limit it to your own, with %s --repositories PATTERN",
                     BYTES_ARG(call->actor),
                     hold->kind == HOLD_FREEZE ? "caisson hold create" : "the option");
-    }
-    if (hold->is_of_team && catalog_level(call->txn) < LEVEL_9) {
-        return fail(
-            call->why, ERROR_DENIED,
-            "until all nodes are upgraded, only administrators of the cluster can set holds");
     }
     return OK;
 }

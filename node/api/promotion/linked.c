@@ -21,8 +21,6 @@
 #include "promotion/views/linked_view.h"
 #include "promotion/wording/remedy.h"
 #include "store/catalog/catalog_read.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -50,23 +48,9 @@ void linked_call_release(struct linked_call *linked)
 
 /* --- requesting ------------------------------------------------------------------------------- */
 
-/* The log checks the level again, but a dry run never reaches the log. */
-enum error linked_call_begin_create(struct promotion_call *call, struct reason *why)
+void linked_call_begin_create(struct promotion_call *call)
 {
-    struct catalog_txn txn;
-    unsigned level;
-
-    catalog_read(exchange_worker(call->exchange)->catalog, &txn);
-    level = catalog_level(&txn);
-    catalog_read_end(&txn);
-    if (call->body.stages.n > 1 && level < LEVEL_8) {
-        return fail(why, ERROR_UNSUPPORTED,
-                    "a promotion to several stages requires feature level %d: upgrade all nodes "
-                    "first, or request a promotion for each stage",
-                    LEVEL_8);
-    }
     call->linked = linked_call_make(call->body.stages.n);
-    return OK;
 }
 
 static int compare_ids(const void *a, const void *b)
@@ -225,7 +209,7 @@ size_t linked_call_index(const struct promotion_call *call)
     return call->linked != NULL ? json_array_size(call->linked->promotions) : 0;
 }
 
-/* Below LEVEL_10, and for keys of that time, the result has only the first id, so the
+/* For an idempotency key from before level 10, the stored result has only the first id, so the
  * others are read from the record. If that was just removed, the id is empty, and the call answers
  * that it is unknown. */
 static void find_next_created(struct promotion_call *call, size_t index)

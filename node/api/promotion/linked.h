@@ -39,9 +39,8 @@ struct linked_call {
     json_t *results; /* The decision's result for each promotion except the first. */
 };
 
-/* Set call->linked for a request with a list of stages. Returns ERROR_UNSUPPORTED if the cluster's
- * feature level is too low. */
-enum error linked_call_begin_create(struct promotion_call *call, struct reason *why);
+/* Set call->linked for a request with a list of stages. */
+void linked_call_begin_create(struct promotion_call *call);
 /* Write the command that creates the promotions, with new ids. key: the idempotency key. */
 void linked_call_write_create(const struct promotion_call *call, const struct command_id *id,
                               struct bytes key, struct buffer *out);

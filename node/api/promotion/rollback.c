@@ -22,8 +22,6 @@
 #include "store/catalog/access/rights.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/content/tags.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 
 #include <stdio.h>
 
@@ -128,9 +126,7 @@ enum error rollback_read_choice(struct api_call *call, const struct pipeline *pi
     exchange_view_access(call->exchange, call->txn, &access);
     part->instant = ENVIRONMENT_NOW;
     error = error != OK ? error : check_wish(&wish, key, call->why);
-    /* Below LEVEL_9, a rollback does not record its revision. Its request is compared. */
-    if (error == OK && key.size > 0 && seen == 0 &&
-        (wish.revision == 0 || catalog_level(call->txn) >= LEVEL_9)) {
+    if (error == OK && key.size > 0 && seen == 0) {
         outcome = find_earlier(call, &wish, key, ids);
     }
     if (error == OK && outcome == NULL) {
@@ -358,20 +354,18 @@ static json_t *releases_json(const struct survey *survey, const struct pipeline 
     struct api_call *call = survey->call;
 
     return json_pack(
-        "{s:O, s:O, s:O*, s:o, s:b, s:I, s:o*}", "restored", survey->restored, "withdrawn",
+        "{s:O, s:O, s:O*, s:o, s:b, s:I, s:b}", "restored", survey->restored, "withdrawn",
         survey->withdrawn, "newer_tags", survey->newer_tags, "stops",
         withdrawn_stops_json(call->exchange, call->txn, pipeline, stage, survey->withdrawn),
         "holds_automatic", (int)stage->is_automatic, "preview_index",
         (json_int_t)catalog_txn_index(call->txn), "revision_is_chosen",
-        catalog_level(call->txn) >= LEVEL_10 ? json_boolean(api_query(call, "revision").size > 0)
-                                             : NULL);
+        (int)(api_query(call, "revision").size > 0));
 }
 
 enum error rollback_survey(struct api_call *call, const struct pipeline *pipeline,
                            const struct environment_part *part,
                            const struct rollback_choice *choice, json_t **out)
 {
-    bool has_releases = catalog_level(call->txn) >= LEVEL_9;
     struct survey survey = {
         .call = call,
         .choice = choice,
@@ -392,14 +386,12 @@ enum error rollback_survey(struct api_call *call, const struct pipeline *pipelin
         }
     }
     error = error != OK ? error : survey_newer(&survey, part);
-    if (error == OK && has_releases) {
-        error = survey_releases(&survey, part);
-    }
+    error = error != OK ? error : survey_releases(&survey, part);
     if (error == OK) {
-        *out = json_pack("{s:o, s:o, s:o, s:b, s:o*}", "newer", sample_json(&survey.newer), "left",
+        *out = json_pack("{s:o, s:o, s:o, s:b, s:o}", "newer", sample_json(&survey.newer), "left",
                          sample_json(&survey.left), "barred", sample_json(&survey.blocked),
                          "has_hidden", (int)survey.has_hidden, "releases",
-                         has_releases ? releases_json(&survey, pipeline, part->stage) : NULL);
+                         releases_json(&survey, pipeline, part->stage));
     }
     json_decref(survey.newer.tags);
     json_decref(survey.left.tags);

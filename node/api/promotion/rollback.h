@@ -30,9 +30,9 @@ bool rollback_covers(struct api_call *call, const struct rollback_choice *choice
  * "tags" of those that came later, were removed or pushed over, or are blocked.
  * ERROR_MANIFEST_UNKNOWN, ERROR_INVALID: it needs an image that is gone, or was never promoted.
  *
- * From LEVEL_9 on, the member "releases" has what else it would change: "restored",
- * "withdrawn", "stops", "holds_automatic" and "preview_index", and from LEVEL_10 on
- * "revision_is_chosen". With ?delete_tags=true, it also has all "newer_tags". */
+ * The member "releases" has what else it would change: "restored", "withdrawn", "stops",
+ * "holds_automatic", "preview_index" and "revision_is_chosen". With ?delete_tags=true, it also has
+ * all "newer_tags". */
 enum error rollback_survey(struct api_call *call, const struct pipeline *pipeline,
                            const struct environment_part *part,
                            const struct rollback_choice *choice, json_t **out);

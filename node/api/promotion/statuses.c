@@ -13,9 +13,7 @@
 #include "node/http/remote_name.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/result_scope.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
-#include "store/catalog/replay.h"
 
 #include <string.h>
 #include <strings.h>
@@ -123,8 +121,7 @@ static enum error propose_report(struct api_call *call, const struct report *rep
     struct buffer memory = {};
     enum error error = OK;
 
-    /* Until all members can store a scope, a report is about the digest alone. */
-    if (repository.size > 0 && catalog_level(call->txn) >= LEVEL_9) {
+    if (repository.size > 0) {
         scope = result_scope_of(call->txn, repository, &memory);
         error = check_scope(call, &scope, &report->digest);
     }

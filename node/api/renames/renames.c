@@ -16,14 +16,11 @@
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/policy.h"
 #include "promotion/retention/retention_plan.h"
-#include "store/catalog/access/deny_rules.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/history_move.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/content/renames.h"
-#include "store/catalog/level.h"
 #include "store/catalog/name.h"
-#include "store/catalog/replay.h"
 
 #define PLACE "the new name"
 /* How long a renaming waits for a long history. After that, the leader moves the rest. */
@@ -207,9 +204,6 @@ static enum error rename_begin(struct api_call *call)
     to = bytes_of_string(renaming->to);
     error = error != OK ? error : check_holds(call, from, to);
     error = error != OK ? error : check_holds_of_stages(call, from, to);
-    if (error == OK && catalog_level(call->txn) < LEVEL_9) { /* Later, apply checks it. */
-        error = deny_rules_check_rename(call->txn, from, to, call->why);
-    }
     if (error == OK && exchange_is_dry_run(call->exchange)) {
         json_t *fields = json_pack("{s:o}", "warnings", settings_left_by_rename(call, from, to));
 

@@ -23,7 +23,6 @@
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/repositories/removal.h"
 #include "store/catalog/stamps.h"
@@ -175,11 +174,6 @@ static enum error unused_delete(struct api_call *call, const struct digest *dige
                                 .ignores_limit = true};
     uint64_t untagged_ms = untagged_since(call->txn, call->name, digest);
 
-    if (catalog_level(call->txn) < LEVEL_10) {
-        return fail(call->why, ERROR_UNSUPPORTED,
-                    "deleting only unused images needs feature level %u: upgrade all nodes first",
-                    LEVEL_10);
-    }
     request->since_ms = catalog_last_stamp(call->txn) + 1;
     request->sum = (struct removal_result){.is_done = true};
     if (untagged_ms != 0 &&

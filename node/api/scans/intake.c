@@ -35,9 +35,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/content.h"
 #include "store/catalog/content/holders.h"
-#include "store/catalog/level.h"
 #include "store/catalog/placement.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/scans/scan_commands.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
@@ -233,10 +231,10 @@ struct signed_state {
     struct scan_reduced result;
     struct buffer installed; /* The result's, which only borrows it. */
     struct scan_unchanged_list same;
-    /* From LEVEL_8 on, a result is stored as blobs:
+    /* A result is stored as blobs:
      *
      *   read it --> save the blobs --> load the findings before it --> compare --> propose */
-    bool has_blobs, is_saved;
+    bool is_saved;
     struct scan_save save;
     struct digest before; /* Those findings; algorithm 0: there is no blob to load. */
     struct buffer before_text, news;
@@ -256,20 +254,6 @@ static void signed_release(void *data)
     buffer_release(&state->before_text);
     buffer_release(&state->news);
     memory_claim_end(&state->claim);
-}
-
-/* Off the loop. A worker whose fingerprint is of more than the row keeps hands in its result again,
- * which is what makes the row whole after an upgrade. */
-static void result_prepare(struct signed_state *state)
-{
-    if (!state->has_blobs) {
-        json_object_del(state->result.details, "advisories");
-        scan_list_fit(state->result.details);
-        scan_fingerprint(state->result.details, &state->result.findings);
-    } else if (scan_save_prepare(&state->save, state->result.details,
-                                 buffer_view(&state->installed)) != OK) {
-        state->error = fail(&state->why, ERROR_TOO_LARGE, "the findings are too large to store");
-    }
 }
 
 /* Off the loop: a report may have megabytes. */
@@ -294,8 +278,10 @@ static void signed_read(void *data)
     buffer_init(&state->installed, SCAN_INSTALLED_MAX);
     buffer_append(&state->installed, state->result.installed);
     json_decref(statement);
-    if (state->error == OK && sender->image.algorithm != 0) {
-        result_prepare(state);
+    if (state->error == OK && sender->image.algorithm != 0 &&
+        scan_save_prepare(&state->save, state->result.details, buffer_view(&state->installed)) !=
+            OK) {
+        state->error = fail(&state->why, ERROR_TOO_LARGE, "the findings are too large to store");
     }
     memory_give_back(state->need);
 }
@@ -308,7 +294,7 @@ static enum error check_database(struct api_call *call, uint64_t built_ms)
     struct scanner_record scanner;
     struct digest digest;
 
-    if (text.size == 0 || catalog_level(call->txn) < LEVEL_8) {
+    if (text.size == 0) {
         return OK;
     }
     if (digest_parse(text, &digest) != OK) {
@@ -366,7 +352,6 @@ static enum error signed_change(struct api_call *call, api_step write)
     }
     if (state->envelope.data == NULL) {
         state->envelope = call->text.size > 0 ? call->text : BYTES_LITERAL("");
-        state->has_blobs = catalog_level(call->txn) >= LEVEL_8;
         call->work = signed_read;
         return OK;
     }
@@ -460,7 +445,6 @@ static enum error result_write(struct api_call *call)
                                .n_packages = result->n_packages,
                                .package_list = result->packages};
     char fingerprint[DIGEST_TEXT_MAX];
-    struct buffer details;
     enum error error;
 
     if (strcmp(result->tool, scanner_tool_names[scanner.tool]) != 0) {
@@ -471,30 +455,17 @@ static enum error result_write(struct api_call *call)
     if (error != OK) {
         return error;
     }
-    if (state->has_blobs && !state->is_saved) {
+    if (!state->is_saved) {
         find_before(call);
         call->wait = save_blobs;
         return OK;
     }
     digest_format(&result->findings, fingerprint);
     kept.fingerprint = bytes_of_string(fingerprint);
-    if (state->has_blobs) {
-        kept.details = buffer_view(&state->save.summary);
-        command_scan_stored(call->command, call->id, call->actor, &scanner, &state->sender.image,
-                            &kept, &state->save.blobs, buffer_view(&state->news));
-        return OK;
-    }
-    buffer_init(&details, SCAN_DETAILS_MAX);
-    json_write(&details, result->details);
-    error = buffer_status(&details);
-    if (error == OK) {
-        kept.details = buffer_view(&details);
-        kept.installed = buffer_view(&state->installed);
-        command_scan_result(call->command, call->id, call->actor, &scanner, &state->sender.image,
-                            &kept);
-    }
-    buffer_release(&details);
-    return error == OK ? OK : fail(call->why, error, "the findings are too large to store");
+    kept.details = buffer_view(&state->save.summary);
+    command_scan_stored(call->command, call->id, call->actor, &scanner, &state->sender.image, &kept,
+                        &state->save.blobs, buffer_view(&state->news));
+    return OK;
 }
 
 static enum error result_change(struct api_call *call)

@@ -21,8 +21,6 @@
 #include "node/http/response.h"
 #include "node/scans/queue.h"
 #include "node/scans/scheduler.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/scans/scanners.h"
 
 #define PLACE "the request"
@@ -138,7 +136,7 @@ static uint64_t usable_database_ms(const struct scheduler_view *view,
 {
     uint64_t built_ms = question->greeting.database_ms;
 
-    return question->names_databases && catalog_level(view->txn) >= LEVEL_8 &&
+    return question->names_databases &&
                    scanner_database_is_replaced(&view->scanner, &question->database, built_ms)
                ? 0
                : built_ms;
@@ -152,7 +150,7 @@ static enum error record_loaded(struct api_call *call, const struct scanner_reco
     struct scheduler_view view;
     enum error error = read_loaded(call, scanner, &loaded);
 
-    if (error != OK || catalog_level(call->txn) < LEVEL_8) {
+    if (error != OK) {
         return error;
     }
     scan_queue_enter(call->worker->upkeep->scans, &visit);
@@ -217,9 +215,8 @@ static json_t *job_json(const struct scheduler_view *view, const struct scan_job
                   json_of_text_or_null(job->fingerprint), "until", json_of_time(until_ms));
     struct buffer key;
 
-    if (catalog_level(view->txn) >= LEVEL_8) {
-        json_object_set_new(object, "gates_know_gaps", json_true());
-    }
+    /* Without this, a worker of version 0.11 would not report an incomplete result. */
+    json_object_set_new(object, "gates_know_gaps", json_true());
     if (!reads_layers) {
         json_object_set_new(object, "packages", json_of_digest(&job->package_list));
         return object;

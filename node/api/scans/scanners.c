@@ -11,8 +11,6 @@
 #include "promotion/evidence/signature.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/audit/changes/scanner_records.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/scans/scanners.h"
 
 #define PLACE "the scanner"
@@ -167,10 +165,6 @@ enum error scanner_put(struct api_call *call)
     struct put_body body;
     enum error error = body_read(call->name, call->body, &body, call->why);
 
-    if (error == OK && body.record.java_database.size > 0 && catalog_level(call->txn) < LEVEL_8) {
-        error = fail(call->why, ERROR_UNSUPPORTED,
-                     "java_database needs feature level %d: upgrade all nodes first", LEVEL_8);
-    }
     if (error == OK) {
         command_scanner_put(call->command, call->id, call->actor, &body.record);
     }

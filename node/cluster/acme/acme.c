@@ -25,8 +25,6 @@
 #include "store/catalog/access/acme.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>
@@ -373,9 +371,7 @@ static enum need find_need(struct acme *acme, struct buffer *sealed)
     bool has_one;
 
     catalog_read(acme->worker->catalog, &txn);
-    if (catalog_level(&txn) < LEVEL_6) {
-        need = NEED_NOTHING;
-    } else if (catalog_acme(&txn, ACME_ACCOUNT, &account) != OK) {
+    if (catalog_acme(&txn, ACME_ACCOUNT, &account) != OK) {
         need = NEED_ACCOUNT;
     } else {
         has_one = catalog_acme(&txn, ACME_CERTIFICATE, &record) == OK;

@@ -31,20 +31,20 @@
 #include "node/core/peers/peers.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
-#include "promotion/lifecycle/release_migration.h"
+#include "promotion/migrations/release_migration.h"
 #include "store/blobs/marks.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/copy_rule.h"
 #include "store/catalog/content/history_move.h"
 #include "store/catalog/content/holders.h"
+#include "store/catalog/content/migrations/tag_order.h"
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/replication.h"
 #include "store/catalog/content/wanted_copies.h"
-#include "store/catalog/level.h"
 #include "store/catalog/machine/catalog.h"
+#include "store/catalog/migrations/releases_cursor.h"
 #include "store/catalog/placement.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/repositories/blob_commands.h"
 #include "store/catalog/table.h"
 
@@ -236,21 +236,13 @@ static void batch_tell(struct copy_trimmer *trimmer)
     struct copy_evidence *evidence = memory_alloc_array(trimmer->n, sizeof *evidence);
     uint64_t self = peers_self(trimmer->worker->peers);
     struct digest digests[RELEASE_BATCH];
-    struct catalog_txn txn;
 
     for (size_t i = 0; i < trimmer->n; i++) {
         digests[i] = trimmer->batch[i].digest;
         evidence[i] = trimmer->batch[i].evidence;
     }
-    catalog_read(trimmer->worker->catalog, &txn);
-    if (catalog_level(&txn) >= LEVEL_8) {
-        command_blob_release_confirmed(periodic_command(&trimmer->propose), &trimmer->propose.id,
-                                       self, digests, evidence, trimmer->n);
-    } else {
-        command_blob_release(periodic_command(&trimmer->propose), &trimmer->propose.id, self,
-                             digests, trimmer->n);
-    }
-    catalog_read_end(&txn);
+    command_blob_release_confirmed(periodic_command(&trimmer->propose), &trimmer->propose.id, self,
+                                   digests, evidence, trimmer->n);
     free(evidence);
     trimmer->state = TRIMMER_TELLING;
     periodic_propose(&trimmer->job, &trimmer->propose, "give up surplus copies", told_cb);

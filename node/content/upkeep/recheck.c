@@ -38,7 +38,6 @@
 #include "store/catalog/changes.h"
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
@@ -444,7 +443,7 @@ static struct plan *plan_of(struct recheck *recheck, struct bytes provider)
 }
 
 /* 0: nobody is asked about there. */
-static uint64_t interval_ms(struct catalog_txn *txn, const struct identity_provider *provider)
+static uint64_t interval_ms(const struct identity_provider *provider)
 {
     struct issuer issuer;
     json_t *object = NULL;
@@ -455,8 +454,7 @@ static uint64_t interval_ms(struct catalog_txn *txn, const struct identity_provi
                  ? directory_recheck_ms(object)
                  : RECHECK_DEFAULT_MS;
         json_decref(object);
-    } else if (catalog_level(txn) >= LEVEL_7 && issuer_is_for_people(provider) &&
-               issuer_open(provider, &issuer)) {
+    } else if (issuer_is_for_people(provider) && issuer_open(provider, &issuer)) {
         ms = refresh_recheck_ms(&issuer);
         issuer_release(&issuer);
     }
@@ -481,7 +479,7 @@ static struct plan *find_due(struct recheck *recheck, struct catalog_txn *txn,
             plan->mappings_change != mappings_change) {
             plan->revision = provider.revision;
             plan->mappings_change = mappings_change;
-            plan->recheck_ms = interval_ms(txn, &provider);
+            plan->recheck_ms = interval_ms(&provider);
             plan->next_ms = 0;
         }
         if (plan->recheck_ms > 0 &&

@@ -14,8 +14,6 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/holders.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/statistics/statistics.h"
 #include "store/catalog/table.h"
@@ -111,9 +109,6 @@ static void take(struct reporter *reporter, bool is_leader)
         reporter->n_sums +=
             tally_take(reporter->tallies[(reporter->turn + i) % reporter->n_tallies],
                        reporter->sums + reporter->n_sums, STATISTICS_ADD_MAX - reporter->n_sums);
-    }
-    if (catalog_level(&txn) < LEVEL_7) { /* The log cannot take them yet. */
-        reporter->n_sums = 0;
     }
     catalog_read_end(&txn);
     command_id_make(&reporter->id);

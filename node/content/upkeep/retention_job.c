@@ -36,7 +36,6 @@
 #include "store/catalog/content/tags.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <inttypes.h>
@@ -361,16 +360,7 @@ static bool propose_ended(struct retention_job *retention)
 
 static bool may_remove(struct retention_job *retention)
 {
-    struct catalog_txn txn;
-    unsigned level;
-
-    if (!periodic_leads(&retention->job) || deletion_time_ms(retention->worker) == 0) {
-        return false;
-    }
-    catalog_read(retention->worker->catalog, &txn);
-    level = catalog_level(&txn);
-    catalog_read_end(&txn);
-    return level >= LEVEL_6 &&
+    return periodic_leads(&retention->job) && deletion_time_ms(retention->worker) != 0 &&
            (deletion_time_waits_until(retention->worker) == 0 || has_request(retention));
 }
 

@@ -14,7 +14,6 @@
 #include "store/catalog/command.h"
 #include "store/catalog/level.h"
 #include "store/catalog/members.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -133,23 +132,6 @@ static bool correct(struct bytes *field, const char *address)
     return true;
 }
 
-/* Members of earlier versions cannot look up names: keep the old addresses then, at which this
- * member may still be reached. */
-static bool is_too_new(struct announcer *announcer, struct catalog_txn *txn)
-{
-    const struct own_member *self = &announcer->self;
-    bool is_too_new = (address_is_name(self->raft_address) || address_is_name(self->data_address) ||
-                       address_is_name(self->client_address)) &&
-                      catalog_level(txn) < LEVEL_6;
-
-    if (is_too_new && !announcer->has_warned) {
-        LOG_WARN("this node's address is a host name: it is announced to the other nodes when all "
-                 "of them run a version that supports host names");
-    }
-    announcer->has_warned = is_too_new;
-    return is_too_new;
-}
-
 static bool correct_addresses(const struct announcer *announcer, struct member_record *member)
 {
     bool has_moved = correct(&member->raft_address, announcer->self.raft_address);
@@ -177,9 +159,11 @@ void announcer_tick(struct announcer *announcer)
                   bytes_equal(version, announced_version(own));
         if (!is_told) {
             propose(announcer, &member, true);
-        } else if (!is_too_new(announcer, &txn) && correct_addresses(announcer, &member)) {
+        } else if (catalog_level(&txn) < LEVEL_FLOOR) {
+            /* Those levels may refuse host names and zones. */
+        } else if (correct_addresses(announcer, &member)) {
             propose(announcer, &member, false);
-        } else if (catalog_level(&txn) >= LEVEL_8) {
+        } else {
             correct_zone(announcer, &member);
         }
     }

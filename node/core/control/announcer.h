@@ -25,7 +25,7 @@ struct announcer {
     struct catalog *catalog;
     struct own_member self; /* client address "": a wildcard, which is not announced. */
     struct proposal proposal;
-    bool is_proposing, has_warned;
+    bool is_proposing;
     uint64_t not_before_ms;
 };
 

@@ -10,8 +10,6 @@
 #include "raft/consensus.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 
 #include <stdlib.h>
@@ -37,8 +35,7 @@ static void tick(struct periodic *job)
     control_status(worker->control, &status);
     catalog_read(worker->catalog, &txn);
     log_time_tell(worker->log_time, catalog_last_stamp(&txn), status.clock_offset_ms);
-    is_due = periodic_leads(job) && catalog_level(&txn) >= LEVEL_9 &&
-             stamps_need_check(&txn, agreed_time_ms(worker));
+    is_due = periodic_leads(job) && stamps_need_check(&txn, agreed_time_ms(worker));
     /* The newest entry may itself come from clocks that have jumped ahead. */
     settled_ms = stamp_settled_time(&txn, agreed_time_ms(worker));
     catalog_read_end(&txn);

@@ -22,6 +22,7 @@
 #include "node/core/control/announcer.h"
 #include "node/core/control/calls.h"
 #include "node/core/control/catalog_machine.h"
+#include "node/core/control/floor.h"
 #include "node/core/control/label_watch.h"
 #include "node/core/control/leader_space.h"
 #include "node/core/control/level_file.h"
@@ -34,7 +35,6 @@
 #include "store/catalog/level.h"
 #include "store/catalog/machine/catalog.h"
 #include "store/catalog/members.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <jansson.h>
@@ -62,7 +62,6 @@ struct control {
     unsigned filed_level; /* For level_file_update(). */
     bool stopping;
     bool is_winding_down; /* See control_wind_down(). */
-    unsigned level;       /* Atomic; see has_level(). */
     void (*closed_cb)(void *data);
     void *closed_data;
 };
@@ -116,6 +115,17 @@ static void wind_down_poll(struct control *control)
     }
 }
 
+static uint64_t level_index(struct catalog *catalog)
+{
+    struct catalog_txn txn;
+    uint64_t index;
+
+    catalog_read(catalog, &txn);
+    index = catalog_level_index(&txn);
+    catalog_read_end(&txn);
+    return index;
+}
+
 static void members_timer_cb(uv_timer_t *timer)
 {
     struct control *control = container_of(timer, struct control, members_timer);
@@ -126,6 +136,7 @@ static void members_timer_cb(uv_timer_t *timer)
         consensus_want_members(control->consensus, members, n);
         announcer_tick(&control->announcer);
         level_file_update(control->data_dir, control->catalog, &control->filed_level);
+        consensus_want_checkpoint(control->consensus, level_index(control->catalog));
         leader_room_tick(&control->room);
         label_watch_tick(&control->labels);
         consensus_machine_is_full(control->consensus, !catalog_has_room(control->catalog));
@@ -408,32 +419,18 @@ static void propose_refuse(struct control_propose *request, enum error error)
     mailbox_post(&request->worker->mailbox, &request->task);
 }
 
-/* The cluster's level never falls, so the catalog is only asked until it is reached. */
-static bool has_level(struct control *control, unsigned wanted)
-{
-    unsigned level = __atomic_load_n(&control->level, __ATOMIC_RELAXED);
-    struct catalog_txn txn;
-
-    if (level < wanted) {
-        catalog_read(control->catalog, &txn);
-        level = catalog_level(&txn);
-        catalog_read_end(&txn);
-        __atomic_store_n(&control->level, level, __ATOMIC_RELAXED);
-    }
-    return level >= wanted;
-}
-
-/* Add what all members understand about the client. */
-static enum error add_client(struct control *control, struct buffer *command,
+/* Below the floor, only a node can be deleted, and old members could not read these additions. */
+static enum error add_client(struct worker *worker, struct buffer *command,
                              const struct buffer *auth)
 {
     if (buffer_status(command) != OK || buffer_status(auth) != OK) {
         return ERROR_TOO_LARGE;
     }
-    if (has_level(control, LEVEL_3)) {
-        command_add_address(command);
+    if (floor_check(worker, NULL) != OK) {
+        return OK;
     }
-    if (auth->size > 0 && has_level(control, LEVEL_7)) {
+    command_add_address(command);
+    if (auth->size > 0) {
         command_add_auth_context(command, buffer_view(auth));
     }
     return buffer_status(command);
@@ -443,6 +440,7 @@ void control_propose_authorized(struct worker *worker, struct control_propose *r
                                 const struct buffer *auth, control_propose_cb cb)
 {
     struct reason why;
+    enum error error;
 
     PRE(request->bytes.limit > 0 && cb != NULL);
     request->worker = worker;
@@ -451,13 +449,14 @@ void control_propose_authorized(struct worker *worker, struct control_propose *r
     request->cb = cb;
     request->difference = NULL;
     request->why = NULL;
-    if (add_client(worker->control, &request->bytes, auth) != OK) {
+    if (add_client(worker, &request->bytes, auth) != OK) {
         propose_refuse(request, ERROR_TOO_LARGE);
         return;
     }
-    if (catalog_may_propose(worker->catalog, buffer_view(&request->bytes), &why) != OK) {
+    error = catalog_may_propose(worker->catalog, buffer_view(&request->bytes), &why);
+    if (error != OK) {
         buffer_clear(&request->bytes);
-        command_result_write(&request->bytes, ERROR_UNSUPPORTED, why.text, 0, BYTES_NONE);
+        command_result_write(&request->bytes, error, why.text, 0, BYTES_NONE);
         propose_refuse(request, OK);
         return;
     }

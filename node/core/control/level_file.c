@@ -6,7 +6,6 @@
 #include "node/core/control/command_tables.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <limits.h>
@@ -46,8 +45,7 @@ void level_file_update(const char *data_dir, struct catalog *catalog, unsigned *
     catalog_read(catalog, &txn);
     level = catalog_level(&txn);
     catalog_read_end(&txn);
-    /* Every program that reads the file supports the levels before LEVEL_9. */
-    if (level <= *known || level < LEVEL_9) {
+    if (level <= *known || level < LEVEL_FLOOR) {
         return;
     }
     *known = level;
@@ -70,4 +68,9 @@ enum error level_file_check(const char *data_dir, struct reason *why)
                       "the cluster is at feature level %llu, but this version supports only level "
                       "%u, so a downgrade is no longer possible: install the newer version again",
                       (unsigned long long)level, program_level());
+}
+
+bool level_file_has_floor(const char *data_dir)
+{
+    return read_level(data_dir) >= LEVEL_FLOOR;
 }

@@ -17,5 +17,7 @@ unsigned program_level(void);
 void level_file_update(const char *data_dir, struct catalog *catalog, unsigned *known);
 /* ERROR_UNSUPPORTED: the file has a level above this program's. Changes nothing. */
 enum error level_file_check(const char *data_dir, struct reason *why);
+/* False also if there is no such file, as in a node that has just joined. */
+bool level_file_has_floor(const char *data_dir);
 
 #endif

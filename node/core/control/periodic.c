@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/turn_cause.h"
 #include "node/core/control/batch_pause.h"
+#include "node/core/control/floor.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "raft/consensus.h"
@@ -57,6 +58,10 @@ static void timer_cb(uv_timer_t *timer)
     bool was_busy = periodic_is_busy(job);
 
     PRE(job->state == PERIODIC_RUNNING);
+    if (job->worker != NULL && !job_kinds[job->id].runs_below_floor &&
+        floor_check(job->worker, NULL) != OK) {
+        job->paused_until_ms = now_ms + PAUSE_MAX_MS;
+    }
     if (now_ms < job->paused_until_ms) {
         CHECK(uv_timer_start(timer, timer_cb, job->paused_until_ms - now_ms,
                              uv_timer_get_repeat(timer)) == 0);

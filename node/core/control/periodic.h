@@ -21,7 +21,8 @@
  * for twice as long, up to 100 ms, even if it was planned sooner.
  *
  * A job of node/core/jobs.def also reports its health. A tick that finds no work in flight and
- * begins none means that the job had nothing to do. */
+ * begins none means that the job had nothing to do. Its ticks wait until the node's catalog has
+ * reached the floor (node/core/control/floor.h), unless it has runs_below_floor. */
 
 enum periodic_state { PERIODIC_RUNNING, PERIODIC_DRAINING, PERIODIC_CLOSING };
 

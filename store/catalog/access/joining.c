@@ -110,14 +110,14 @@ void member_join(const struct command_context *context, struct member_record *me
     votes_check(context->txn, outcome);
 }
 
-/* --- cluster.create: [[id, certificate, key], member, user or nil] --------------------------- */
+/* --- cluster.create: [[id, certificate, key], member, user or nil (, level)] ----------------- */
 
 void command_cluster_create(struct buffer *out, const struct command_id *id,
                             const struct cluster_record *cluster, const struct member_record *first,
-                            const struct user_record *admin)
+                            const struct user_record *admin, unsigned level)
 {
     command_begin(out, COMMAND_CLUSTER_CREATE, id, BYTES_LITERAL("cluster"));
-    pack_array(out, 3);
+    pack_array(out, 4);
     cluster_pack(out, cluster);
     member_pack(out, first);
     if (admin == NULL || admin->name.size == 0) {
@@ -128,6 +128,7 @@ void command_cluster_create(struct buffer *out, const struct command_id *id,
 
         user_fields_pack(out, &user);
     }
+    pack_uint(out, level);
 }
 
 void apply_cluster_create(const struct command_context *context, struct unpacker *body,
@@ -136,13 +137,15 @@ void apply_cluster_create(const struct command_context *context, struct unpacker
     struct cluster_record cluster, present;
     struct member_record first;
     struct user_fields admin = {.name = BYTES_NONE};
+    size_t n_fields = unpack_array(body);
+    uint64_t level;
 
-    unpack_array_of(body, 3);
     cluster_unpack(body, &cluster);
     member_unpack(body, &first);
     if (!unpack_nil(body)) {
         user_fields_unpack(body, &admin);
     }
+    level = n_fields > 3 ? unpack_uint(body) : LEVEL_FIRST; /* Logs up to version 0.11 lack it. */
     if (!body_check(body, outcome) || !member_check(&first, outcome) ||
         (admin.name.size > 0 && !user_fields_check(&admin, LEVEL_FIRST, outcome))) {
         return;
@@ -155,6 +158,9 @@ void apply_cluster_create(const struct command_context *context, struct unpacker
     if (catalog_cluster(context->txn, &present) == OK) {
         (void)outcome_fail(outcome, ERROR_EXISTS, "the cluster is already initialized");
         return;
+    }
+    if (level > LEVEL_FIRST) {
+        level_begin(context, level < LEVEL_MAX ? (unsigned)level : LEVEL_MAX);
     }
     cluster_store(context->txn, &cluster);
     member_join(context, &first, outcome);

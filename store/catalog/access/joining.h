@@ -45,9 +45,11 @@ void command_join_token_put_for(struct buffer *out, const struct command_id *id,
 /* ERROR_NOT_FOUND. */
 void command_join_token_delete(struct buffer *out, const struct command_id *id, struct bytes actor,
                                struct bytes token_sha256);
+/* admin may be NULL. The cluster begins at the level, but LEVEL_FIRST leaves the level as it is,
+ * which a restore needs (store/catalog/recovery/adoption.h). */
 void command_cluster_create(struct buffer *out, const struct command_id *id,
                             const struct cluster_record *cluster, const struct member_record *first,
-                            const struct user_record *admin);
+                            const struct user_record *admin, unsigned level);
 
 /* The size of the names of all members, each with a space. */
 constexpr unsigned JOIN_TOKEN_NODES_MAX = MEMBERS_MAX * 64;

@@ -107,8 +107,8 @@ enum error bucket_record_check(const struct bucket_record *bucket, struct reason
 }
 
 /* The error is the one with which older members refuse the longer form of the command. */
-enum error bucket_level_check(struct catalog_txn *txn, const struct bucket_record *bucket,
-                              struct reason *why)
+static enum error bucket_level_check(struct catalog_txn *txn, const struct bucket_record *bucket,
+                                     struct reason *why)
 {
     return bucket->encryption.size == 0 || !replays_below(txn, LEVEL_8)
                ? OK

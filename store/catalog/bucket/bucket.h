@@ -15,9 +15,6 @@ struct command_id;
 /* Check the settings as apply does, apart from the state. Endpoints and networks are only checked
  * as printable text: proposers parse them. ERROR_INVALID: why says which one is wrong. */
 enum error bucket_record_check(const struct bucket_record *bucket, struct reason *why);
-/* ERROR_INVALID: the cluster's feature level is too low for these settings. */
-enum error bucket_level_check(struct catalog_txn *txn, const struct bucket_record *bucket,
-                              struct reason *why);
 
 /* Create the bucket, or replace its settings. This cluster becomes the owner of a new one, or if it
  * takes_over. While there are objects, name, prefix and endpoint only change if the bucket is

@@ -52,7 +52,7 @@ bool object_key_parse(const struct bucket_record *bucket, struct bytes key, stru
         if (object_write_is_due(txn, &(digest)))
 /* By the time of the newest command: node/bucket/retrier.c keeps that moving. */
 bool object_write_is_due(struct catalog_txn *txn, const struct digest *digest);
-/* The member's cache: its copies of cold content (blob_is_cold()), which command_blob_release()
+/* The member's cache: its copies of cold content (blob_is_cold()), which blob.release
  * releases. */
 #define BLOB_CACHED_FOR_EACH(digest, txn, member, place)                                           \
     WALK_FOR_EACH (digest, group_walk, group_walk_cached(txn, member, place))

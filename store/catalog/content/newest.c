@@ -4,10 +4,8 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/grow.h"
-#include "base/pack.h"
-#include "store/catalog/apply.h"
 #include "store/catalog/catalog_read.h"
-#include "store/catalog/command.h"
+#include "store/catalog/content/migrations/tag_order.h"
 #include "store/catalog/content/repository_record.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/keys.h"
@@ -19,11 +17,7 @@
 #include <stdlib.h>
 
 /* TABLE_TAG_ORDER: repository, time, tag -> (nothing).
- * TABLE_REPOSITORY_ORDER: time of its newest tag, repository -> (nothing).
- * TABLE_META, under TAG_ORDER_KEY: the last key of TABLE_TAGS that tag.order has handled; no
- * record: it is done. */
-
-constexpr unsigned ORDER_MAX = 256; /* Tags of one tag.order. */
+ * TABLE_REPOSITORY_ORDER: time of its newest tag, repository -> (nothing). */
 
 static struct table_key tag_key(struct bytes repository, uint64_t since_ms, struct bytes tag)
 {
@@ -233,22 +227,18 @@ static void move_repository(struct catalog_txn *txn, struct bytes repository, ui
     }
 }
 
-static void order_put(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
-                      uint64_t since_ms)
-{
-    struct table_key key = tag_key(repository, since_ms, tag);
-    uint64_t before_ms = newest_time(txn, repository);
-
-    table_put(txn, TABLE_TAG_ORDER, table_key_view(&key), BYTES_NONE);
-    move_repository(txn, repository, before_ms, since_ms > before_ms ? since_ms : before_ms);
-}
-
 void newest_add(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
                 uint64_t since_ms)
 {
-    if (!replays_below(txn, LEVEL_6)) {
-        order_put(txn, repository, tag, since_ms);
+    struct table_key key = tag_key(repository, since_ms, tag);
+    uint64_t before_ms;
+
+    if (replays_below(txn, LEVEL_6)) {
+        return;
     }
+    before_ms = newest_time(txn, repository);
+    table_put(txn, TABLE_TAG_ORDER, table_key_view(&key), BYTES_NONE);
+    move_repository(txn, repository, before_ms, since_ms > before_ms ? since_ms : before_ms);
 }
 
 void newest_remove(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
@@ -272,57 +262,4 @@ void newest_rename(struct catalog_txn *txn, struct bytes from, struct bytes to)
 
     move_repository(txn, from, since_ms, 0);
     move_repository(txn, to, 0, since_ms);
-}
-
-/* --- tag.order: nil --------------------------------------------------------------------------- */
-
-bool catalog_order_is_due(struct catalog_txn *txn)
-{
-    struct bytes value;
-
-    return table_get(txn, TABLE_META, TAG_ORDER_KEY, &value) == OK;
-}
-
-void command_tag_order(struct buffer *out, const struct command_id *id, struct bytes actor)
-{
-    command_begin(out, COMMAND_TAG_ORDER, id, actor);
-    pack_nil(out);
-}
-
-/* Tags set since end_ms are already in the order. */
-static void order_key(struct catalog_txn *txn, struct bytes key, uint64_t end_ms)
-{
-    struct bytes tag = key, repository = key_take_name(&tag);
-    struct tag_record record;
-    enum error error = catalog_tag(txn, repository, tag, &record);
-
-    CHECK(error == OK);
-    if (record.time_ms <= end_ms) {
-        order_put(txn, repository, tag, record.time_ms);
-    }
-}
-
-void apply_tag_order(const struct command_context *context, struct unpacker *body,
-                     struct outcome *outcome)
-{
-    struct catalog_txn *txn = context->txn;
-    uint64_t end_ms = catalog_level_since(txn, LEVEL_6);
-    struct table_key key;
-    struct bytes last;
-
-    (void)unpack_nil(body);
-    if (!body_check(body, outcome) || table_get(txn, TABLE_META, TAG_ORDER_KEY, &last) != OK) {
-        return; /* Another node's proposal has finished it. */
-    }
-    for (size_t n = 0; n < ORDER_MAX; n++) {
-        if (!table_first_key(table_cursor_after(txn, TABLE_TAGS, last, 0), &key)) {
-            enum error error = table_delete(txn, TABLE_META, TAG_ORDER_KEY);
-
-            CHECK(error == OK);
-            return;
-        }
-        last = table_key_view(&key);
-        order_key(txn, last, end_ms);
-    }
-    table_put(txn, TABLE_META, TAG_ORDER_KEY, last);
 }

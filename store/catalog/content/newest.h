@@ -59,10 +59,6 @@ struct newest_repositories newest_repositories(struct catalog_txn *txn,
 bool newest_repositories_next(struct newest_repositories *walk, struct newest_place *out);
 void newest_repositories_close(struct newest_repositories *walk);
 
-/* Are there still tags to add to the order? Until there are none, the leader proposes tag.order. */
-bool catalog_order_is_due(struct catalog_txn *txn);
-void command_tag_order(struct buffer *out, const struct command_id *id, struct bytes actor);
-
 /* --- for the catalog's own files -------------------------------------------------------------- */
 
 /* In apply: the tag was set at since_ms, or no longer has that time. */

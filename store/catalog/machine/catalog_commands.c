@@ -3,6 +3,7 @@
 #include "store/catalog/cached/public_commands.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/lease_holders.h"
+#include "store/catalog/content/migrations/tag_order.h"
 #include "store/catalog/content/quota.h"
 #include "store/catalog/level.h"
 #include "store/catalog/machine/catalog.h"
@@ -47,7 +48,7 @@ const struct command_row catalog_commands[] = {
     {COMMAND_MANIFEST_DELETE, "manifest.delete", apply_manifest_delete,
      .body_level = needs_level_3},
     {COMMAND_TAG_DELETE, "tag.delete", apply_tag_delete},
-    {COMMAND_TAG_ORDER, "tag.order", apply_tag_order, LEVEL_6},
+    {COMMAND_TAG_ORDER, "tag.order", apply_tag_order, LEVEL_6, .upgrade = tag_order_begin},
     {COMMAND_IMAGE_COMMIT, "image.commit", apply_image_commit, LEVEL_6},
     {COMMAND_CACHE_PUT, "cache.put", apply_cache_put, LEVEL_6},
     {COMMAND_CACHE_DELETE, "cache.delete", apply_cache_delete, LEVEL_6},

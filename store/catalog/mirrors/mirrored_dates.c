@@ -8,6 +8,7 @@
 #include "base/pack.h"
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
+#include "store/catalog/content/migrations/tag_order.h"
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/name.h"

@@ -29,7 +29,7 @@ uint64_t catalog_created(struct catalog_txn *txn)
 {
     uint64_t adopted_ms = catalog_adopted(txn);
 
-    /* A new cluster passes all levels when its first member announces itself. */
+    /* A new cluster reaches all levels at once. */
     return adopted_ms != 0 ? adopted_ms : catalog_level_since(txn, LEVEL_3);
 }
 
@@ -38,7 +38,7 @@ uint64_t catalog_last_term(const struct catalog *catalog)
     return catalog->state.term;
 }
 
-/* The body is that of cluster.create: [[id, certificate, key], member, user or nil]. */
+/* The body is that of cluster.create. */
 static void apply_adopt(const struct command_context *context, struct unpacker *body,
                         struct outcome *outcome)
 {

@@ -271,33 +271,21 @@ void apply_blob_holders(const struct command_context *context, struct unpacker *
 
 /* --- blob.release: [member, [digest, ...](, [[object, [holder, ...]], ...])] ------------------ */
 
-static void release_begin(struct buffer *out, const struct command_id *id, uint64_t member,
-                          size_t n_fields, const struct digest *digests, size_t n)
+void command_blob_release_confirmed(struct buffer *out, const struct command_id *id,
+                                    uint64_t member, const struct digest *digests,
+                                    const struct copy_evidence *evidence, size_t n)
 {
     char actor[32];
 
     PRE(n <= DIGESTS_MAX);
     snprintf(actor, sizeof actor, "node/%llu", (unsigned long long)member);
     command_begin(out, COMMAND_BLOB_RELEASE, id, bytes_of_string(actor));
-    pack_array(out, n_fields);
+    pack_array(out, 3);
     pack_uint(out, member);
     pack_array(out, n);
     for (size_t i = 0; i < n; i++) {
         pack_digest(out, &digests[i]);
     }
-}
-
-void command_blob_release(struct buffer *out, const struct command_id *id, uint64_t member,
-                          const struct digest *digests, size_t n)
-{
-    release_begin(out, id, member, 2, digests, n);
-}
-
-void command_blob_release_confirmed(struct buffer *out, const struct command_id *id,
-                                    uint64_t member, const struct digest *digests,
-                                    const struct copy_evidence *evidence, size_t n)
-{
-    release_begin(out, id, member, 3, digests, n);
     pack_array(out, n);
     for (size_t i = 0; i < n; i++) {
         pack_array(out, 2);

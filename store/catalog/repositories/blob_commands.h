@@ -28,9 +28,6 @@ void command_blob_commit_content(struct buffer *out, const struct command_id *id
 void command_blob_release_confirmed(struct buffer *out, const struct command_id *id,
                                     uint64_t member, const struct digest *digests,
                                     const struct copy_evidence *evidence, size_t n);
-/* The same for lower levels, where apply believes the records. Gather the evidence all the same. */
-void command_blob_release(struct buffer *out, const struct command_id *id, uint64_t member,
-                          const struct digest *digests, size_t n);
 /* from empty: any repository; the proposing node has checked that the actor may read one that has
  * the blob. */
 void command_blob_mount(struct buffer *out, const struct command_id *id, struct bytes actor,

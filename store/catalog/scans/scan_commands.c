@@ -133,14 +133,6 @@ void command_scan_list(struct buffer *out, const struct command_id *id, struct b
     blob_pack(out, &(struct scan_blob){*list, size, slot, *claim});
 }
 
-void command_scan_result(struct buffer *out, const struct command_id *id, struct bytes actor,
-                         const struct scanner_record *scanner, const struct digest *digest,
-                         const struct kept_result *result)
-{
-    record_begin(out, id, actor, scanner, digest, PART_RESULT);
-    kept_result_pack(out, result);
-}
-
 void command_scan_failure(struct buffer *out, const struct command_id *id, struct bytes actor,
                           const struct scanner_record *scanner, const struct digest *digest,
                           const struct scan_failure *failure)

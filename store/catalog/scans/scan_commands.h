@@ -30,12 +30,6 @@ void command_scan_list(struct buffer *out, const struct command_id *id, struct b
                        const struct scanner_record *scanner, const struct digest *digest,
                        const struct digest *list, uint64_t size, unsigned slot,
                        const struct claim *claim);
-/* Replace the result, and end a failure. ERROR_CONFLICT: the row's result is of a newer database.
- * ERROR_BLOB_UNKNOWN: the package list is neither the row's nor the offered one; knowing a digest
- * gives no right to a blob. */
-void command_scan_result(struct buffer *out, const struct command_id *id, struct bytes actor,
-                         const struct scanner_record *scanner, const struct digest *digest,
-                         const struct kept_result *result);
 /* Note a failure. An older result stays. */
 void command_scan_failure(struct buffer *out, const struct command_id *id, struct bytes actor,
                           const struct scanner_record *scanner, const struct digest *digest,
@@ -57,7 +51,9 @@ struct scan_blobs {
     struct scan_blob findings, names;
 };
 
-/* Like command_scan_result(), for a result whose details are the summary of these blobs. news: for
+/* Replace the result, and end a failure. ERROR_CONFLICT: the row's result is of a newer database.
+ * ERROR_BLOB_UNKNOWN: the package list is neither the row's nor the offered one; knowing a digest
+ * gives no right to a blob. The result's details are the summary of these blobs. news: for
  * promotion/, see scan_record_has_news(); may be empty. */
 void command_scan_stored(struct buffer *out, const struct command_id *id, struct bytes actor,
                          const struct scanner_record *scanner, const struct digest *digest,

@@ -72,7 +72,6 @@ def test_a_second_login_says_that_it_replaces_the_key(cluster, person):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("released", ["previous"], indirect=True)
 def test_the_command_of_the_last_release_can_log_in_twice(cluster, person, released):
     for _ in range(2):
         done = person.call(released, "login", cluster.url(1), "--user", person.login[0], "--password-stdin",

@@ -20,8 +20,6 @@ from restores import _restored  # noqa: F401 (a fixture)
 from scan_worker import ScanWorker
 from sign_on import ACCESS, started
 from tokens import Issuer, Key, encoded
-from versions import _released  # noqa: F401 (a fixture)
-from versions import binary as use_binary
 
 PAGE = caisson.ROOT / "docs/access/runbooks.md"
 ALICE = ("alice", "a long password of alice")
@@ -308,13 +306,3 @@ def test_a_join_token_needs_its_creator(fresh_cluster, binary, tmp_path):
         assert creators() == {None, "admin"}
         refused = joining.run(tmp_path / secrets.token_hex(4))
         assert refused.returncode != 0 and "no longer an administrator" in refused.stderr, refused
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("released", ["level-7"], indirect=True)
-def test_an_older_cluster_claims_no_new_keys(fresh_cluster, released):
-    with use_binary(released):
-        cluster = fresh_cluster(nodes=1)
-    caisson.wait_until(lambda: cluster.call(1, "/api/v1/dry-run/cluster/ca", "POST").status == 200, 30, "it can rotate")
-    assert "are not replaced" in command.run(cluster, "ca", "rotate", node=1)
-    assert "no login ends" in command.run(cluster, "ca", "forget", "--force", node=1)

@@ -242,7 +242,6 @@ def test_metrics_need_no_quorum(fresh_cluster):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("released", ["previous"], indirect=True)
 def test_robots_without_permissions_keep_the_metrics_in_an_upgrade(fresh_cluster, released):
     with versions.binary(released):
         cluster = fresh_cluster()

@@ -230,7 +230,6 @@ def test_a_directory_that_does_not_confirm_is_trusted_for_a_day(site):
         wait_until(lambda: site.admits(hidden) and site.admits(shown), 30, "the directory restores them")
 
 
-@pytest.mark.parametrize("released", ["previous"], indirect=True)
 def test_the_day_begins_with_the_upgrade(fresh_cluster, released, tmp_path):
     with version(released):
         site = Site(fresh_cluster, tmp_path)

@@ -125,7 +125,6 @@ def test_the_way_back_after_the_last_node(fresh_cluster, restored, tmp_path):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("released", ["previous"], indirect=True)
 def test_the_backup_machine_is_upgraded_first(fresh_cluster, released, tmp_path):
     cluster, place = one_node(fresh_cluster, released), tmp_path / "place"
     cluster.push_image(1, "app/web", "1", "first")

@@ -99,8 +99,7 @@ def test_every_command_that_reads_settings_refuses_it(run, tmp_path):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("released", ["level-7", "previous"], indirect=True)
-def test_exports_of_all_versions_are_accepted(fresh_cluster, released, tmp_path):
+def test_exports_of_the_last_release_are_accepted(fresh_cluster, released, tmp_path):
     with binary(released):
         cluster = fresh_cluster(nodes=1, extra="remote_networks: [127.0.0.1]\n")
     wait_announced(cluster)

@@ -2,14 +2,12 @@
 `caisson node update` changes a running cluster."""
 import json
 import os
-import subprocess
 
 import pytest
 
 import caisson
 import command
 import layouts
-import versions
 from layouts import SIZES, Load, assert_pulls, holders, member, patch, push_whole, update, wait_placed, zones_of
 
 SIX = "abcabc"
@@ -260,19 +258,3 @@ def test_a_weight_gives_a_share_and_moves_what_the_dry_run_says(fresh_cluster):
     # Node 4 should now have 99 % of the layers instead of half, and each other node a third.
     shares = [sum(node in nodes for nodes in after) for node in (1, 2, 3, 4)]
     assert shares[3] >= 135 and all(20 <= share <= 85 for share in shares[:3]), shares
-
-
-@pytest.mark.slow
-def test_labels_are_refused_below_level_8(fresh_cluster, tmp_path):
-    with versions.binary(caisson.built(versions.NEXT), CAISSON_TEST_LEVEL="7"):
-        cluster = fresh_cluster(nodes=1)
-    versions.wait_announced(cluster)
-    assert "need feature level 8" in update(cluster, 1, "--zone", "a", code=64)
-    token = cluster.call(1, "/api/v1/join-tokens", "POST", {"uses": 1}).json()["token"]
-    ports = [f"127.0.0.1:{cluster.base_port + offset}" for offset in (2, 102, 202, 201)]
-    done = subprocess.run([caisson.BINARY, "cluster", "join", "--data-dir", tmp_path / "data", "--name", "node-2",
-                           "--zone", "b", "--listen", ports[0], "--raft-listen", ports[1],
-                           "--data-listen", ports[2], "--peer", ports[3], "--timeout", "2s"],
-                          input=token, capture_output=True, text=True, timeout=120, check=False)
-    assert done.returncode != 0 and "does not support zones" in done.stderr, done
-    assert len(cluster.status()["members"]) == 1

@@ -226,9 +226,7 @@ def test_an_upgrade_verifies_evidence_again(fresh_cluster, tmp_path, released, f
     promoted, bad, good = (shop.build(MAIN["github"], **faults) for faults in (fault, fault, {}))
     shop.promote(promoted)
     assert not shop.failures(bad) and not shop.failures(good)
-    for node in (1, 2, 3):
-        versions.run_version(cluster, node, caisson.BINARY)
-    caisson.wait_until(lambda: (versions.own_level(cluster) or 0) >= 11, 30, "the level moves")
+    versions.upgrade_all(cluster)
     shop.ask(bad)  # At once, so that a result of 0.10 would still be there.
     assert "built" in shop.failures(bad)
     assert not shop.is_in_test(bad)

@@ -231,10 +231,8 @@ def test_results_of_level_7_are_searched_before_and_after_they_move(fresh_cluste
     worker.records_gaps = False
     worker.scan(push(worker, "1"), BAD)
     worker.scan(push(worker, "2"), [Finding(f"CVE-2025-{n}", "low") for n in range(30_000)])  # Only counted.
-    for node in (1, 2):
-        versions.run_version(cluster, node, caisson.BINARY)
+    versions.upgrade_all(cluster)
     check()
-    versions.run_version(cluster, 3, caisson.BINARY)
     caisson.wait_until(lambda: any("moved 2 of 2" in cluster.log(node) for node in (1, 2, 3)), 30, "the migration")
     check()
 

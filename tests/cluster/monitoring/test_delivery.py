@@ -381,19 +381,10 @@ def test_a_restored_cluster_sends_nothing_by_itself(node, new_hook, run, tmp_pat
 
 
 @pytest.mark.long
-def test_webhooks_wait_for_the_last_old_member(fresh_cluster, new_hook):
-    with versions.binary(versions.NEXT, CAISSON_TEST_LEVEL="6"):
-        cluster = fresh_cluster(extra=LOOPBACK)
-    wait_until(lambda: versions.own_level(cluster) == 6, 20, "all announce the earlier level")
-    for node in (1, 2):
-        versions.run_version(cluster, node, caisson.BINARY)
-    refused = cluster.call(1, f"{API}/early", "PUT", {"url": "http://127.0.0.1:1/"})
-    assert refused.status == 400 and "upgrade" in refused.error()[1], refused
-    versions.write_at_all(cluster, "mixed")
-    versions.run_version(cluster, 3, caisson.BINARY)
-    wait_until(lambda: (versions.own_level(cluster) or 0) >= 7, 20, "the level moves")
+def test_no_event_is_lost_during_an_upgrade(fresh_cluster, new_hook):
+    cluster = fresh_cluster(extra=LOOPBACK)
     hook = new_hook(cluster=cluster)
-    for node in (1, 2, 3):  # The next upgrade.
+    for node in (1, 2, 3):
         versions.run_version(cluster, node, versions.NEXT)
         push_somewhere(hook, str(node), (1, 2, 3))
     hook.wait_tags("1", "2", "3")

@@ -177,7 +177,7 @@ def test_no_push_fails_during_an_upgrade(fresh_cluster, way):
 
 @pytest.mark.long
 def test_a_release_is_upgraded_and_half_of_the_way_taken_back(fresh_cluster, released):
-    """Nodes of that release stop without notice, and lose their uploads: clients start these again, like docker.
+    """Clients start a failed upload again, like docker.
     Nodes of this version lead the others, send them snapshots, and reach the same state."""
     with versions.binary(released):
         cluster = fresh_cluster(extra="snapshot_threshold: 64\nsnapshot_trailing: 16\n")
@@ -198,7 +198,7 @@ def test_a_release_is_upgraded_and_half_of_the_way_taken_back(fresh_cluster, rel
         pushes.wait_for(20)
         versions.run_version(cluster, third, caisson.BINARY)
         level = caisson.wait_until(lambda: versions.own_level(cluster), 20, "the level moves")
-        assert level >= 9, level
+        assert level >= 12, level
         pushes.wait_for(20)
     pushes.check()
     cluster.wait_same_state()
@@ -206,7 +206,6 @@ def test_a_release_is_upgraded_and_half_of_the_way_taken_back(fresh_cluster, rel
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("released", ["previous"], indirect=True)
 def test_old_and_new_nodes_store_the_same_settings_of_a_site(fresh_cluster, released):
     with versions.binary(released):
         cluster = fresh_cluster()
@@ -218,27 +217,11 @@ def test_old_and_new_nodes_store_the_same_settings_of_a_site(fresh_cluster, rele
             cluster.wait_same_state()
 
 
-@pytest.mark.long
-@pytest.mark.parametrize("released", ["oldest", "level-7"], indirect=True)
-def test_a_dry_run_moves_no_leader_of_an_earlier_release(fresh_cluster, released):
-    with versions.binary(released):
-        cluster = fresh_cluster()
-    new = cluster.leader() % 3 + 1
-    versions.run_version(cluster, new, caisson.BINARY)
-    leader, term = cluster.leader(), cluster.status()["term"]
-    other = leader % 3 + 1
-    for node in (1, 2, 3):
-        shown = command.run(cluster, "cluster", "transfer-leader", f"node-{other}", "--dry-run", node=node)
-        assert f"+ leader: node-{other}" in shown and ("too old to check" in shown) == (node != new), shown
-    assert (cluster.leader(), cluster.status()["term"]) == (leader, term)
-
-
 # --- one node -----------------------------------------------------------------------------------------------------
 
 @pytest.mark.long
-@pytest.mark.parametrize("released", ["level-7"], indirect=True)
 def test_content_is_evicted_and_promoted_at_each_step_of_an_upgrade(bucket, fresh_cluster, released):
-    """New nodes ask for evidence about copies, which nodes of level 7 must be able to give."""
+    """New nodes ask for evidence about copies, which the old ones must be able to give."""
     with versions.binary(released):
         cluster = fresh_cluster(extra=bucket.node_keys + "bucket_cache: 1\n")
     versions.wait_announced(cluster)
@@ -264,7 +247,7 @@ def test_content_is_evicted_and_promoted_at_each_step_of_an_upgrade(bucket, fres
         layer = push_and_evict(str(node))
         buckets.must(cluster, "promote", f"dev/app:{node}", "--wait", "30s")
         assert all(cold_content.pull(cluster, reader, "prod/app", layer) for reader in (1, 2, 3))
-    assert caisson.wait_until(lambda: versions.own_level(cluster), 20, "the level moves") >= 9
+    assert caisson.wait_until(lambda: versions.own_level(cluster), 20, "the level moves") >= 12
     for key in bucket.objects(early):
         bucket.delete(key)
     assert buckets.run(cluster, "promote", "dev/app:early", "--wait", "1s").returncode != 0
@@ -350,7 +333,6 @@ def set_up_every_affected_setting(cluster, upstream, issuer, directory):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("released", ["previous"], indirect=True)
 def test_new_defaults_delete_nothing_and_are_in_the_audit_trail(fresh_cluster, released, tmp_path):
     def tags():
         command.run(cluster, "retention", "run", "--yes", node=1)

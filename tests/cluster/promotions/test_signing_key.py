@@ -5,10 +5,10 @@ import json
 import pytest
 
 import command
-from caisson import BINARY, wait_until
+from caisson import wait_until
 from receipts import Shop
 from restores import Restored
-from versions import NEXT, binary, run_version, wait_announced
+from versions import wait_announced
 
 
 def keys(cluster):
@@ -117,15 +117,3 @@ def test_other_clusters_and_backups_get_the_new_keys(fresh_cluster, run, tmp_pat
         assert restored.call(1, "/api/v1/signing-key/receipts").json() == {"outdated": 0}
         wait_until(lambda: restored.call(1, "/api/v1/signing-key", "POST").status == 200, 60, "the rotation")
         wait_until(lambda: signers(shop, restored) == {before["next"]["key"]}, 60, "the new receipts")
-
-
-@pytest.mark.slow
-def test_the_commands_say_that_they_need_an_upgrade(fresh_cluster):
-    with binary(NEXT, CAISSON_TEST_LEVEL="8"):
-        cluster = fresh_cluster()
-    wait_announced(cluster)
-    first = keys(cluster)
-    run_version(cluster, 1, BINARY)
-    for arguments in (("rotate", "--prepare"), ("rotate",), ("forget",)):
-        assert "upgrade all nodes first" in command.run(cluster, "signing-key", *arguments, node=1, code=64)
-    assert keys(cluster) == first

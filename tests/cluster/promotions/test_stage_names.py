@@ -1,8 +1,11 @@
 """A promotion-only stage owns its names, also where an earlier version let others answer for them."""
+import pytest
+
 import caisson
 import command
 import versions
 from upstream import Upstream
+from versions import _released  # noqa: F401 (a fixture)
 
 # The first part of each stage's names, and the command that frees it.
 REMEDIES = {"virt": "virtual delete virt", "old": "alias delete old/web", "hub": "remote delete hub",
@@ -41,8 +44,10 @@ def make_overlaps(cluster, upstream):
     return before
 
 
-def test_stages_win_over_what_an_earlier_version_stored(fresh_cluster):
-    with versions.binary(versions.NEXT, CAISSON_TEST_LEVEL="6"):
+@pytest.mark.long
+@pytest.mark.parametrize("released", ["level-6"], indirect=True)
+def test_stages_win_over_what_an_earlier_version_stored(fresh_cluster, released):
+    with versions.binary(released):
         cluster = fresh_cluster(nodes=1, extra="remote_networks: [127.0.0.1]\n")
     with Upstream() as upstream:
         before = make_overlaps(cluster, upstream)
@@ -55,7 +60,6 @@ def test_stages_win_over_what_an_earlier_version_stored(fresh_cluster):
             assert cluster.call(1, f"/v2/{name}/web/blobs/uploads/", "POST", b"").status == 403, name
         assert served(cluster, "short/library/web") == before["short"]  # No name of a stage.
 
-    caisson.wait_until(lambda: versions.levels(cluster)[0] >= 7, 20, "the level moves")
     run(cluster, "promote dev/web:1 --to virt")
     assert served(cluster, "virt/web") == before["virt"]
     for name, remedy in REMEDIES.items():

@@ -12,6 +12,7 @@ from caches import Mirror
 from restores import _restored  # noqa: F401 (a fixture)
 from scan_worker import ScanWorker
 from upstream import Upstream
+from versions import _released  # noqa: F401 (a fixture)
 
 LIMIT = 8
 REFUSAL = f"the limit is {LIMIT} levels"
@@ -58,13 +59,12 @@ def _node(fresh_cluster):
 
 
 @pytest.fixture(name="too_deep", params=(LIMIT + 1, 20))
-def _too_deep(fresh_cluster, request):
+def _too_deep(fresh_cluster, request, released):
     """An image that was pushed at level 7, in a cluster that has been upgraded since."""
-    with versions.binary(versions.NEXT, CAISSON_TEST_LEVEL="7"):
+    with versions.binary(released):
         cluster = fresh_cluster(nodes=1, extra=EXTRA)
     nested = Nested(cluster, request.param)
     versions.run_version(cluster, 1, caisson.BINARY)
-    caisson.wait_until(lambda: cluster.status()["level"] >= 8, 20, "the level moves")
     return nested
 
 
@@ -121,7 +121,8 @@ def test_lost_content_at_the_limit_is_repaired_from_a_backup(node, restored, tmp
     nested.check_pull(cluster=new)
 
 
-@pytest.mark.slow
+@pytest.mark.long
+@pytest.mark.parametrize("released", ["level-7"], indirect=True)
 def test_a_deeper_image_survives_collection_and_a_backup(too_deep, restored, tmp_path):
     cluster = too_deep.cluster
     garbage = cluster.push_image(1, WEB, caisson.digest_of(cluster.image("garbage")[2]), "garbage")
@@ -139,6 +140,8 @@ def test_a_deeper_image_survives_collection_and_a_backup(too_deep, restored, tmp
     too_deep.check_pull(cluster=new)
 
 
+@pytest.mark.long
+@pytest.mark.parametrize("released", ["level-7"], indirect=True)
 def test_refusals_of_a_deeper_image_name_the_limit(too_deep, tmp_path):
     cluster = too_deep.cluster
     put_pipeline(cluster, ScanWorker(cluster, "dev/*"))
@@ -151,6 +154,8 @@ def test_refusals_of_a_deeper_image_name_the_limit(too_deep, tmp_path):
     assert re.search(r"Size: +unknown", cli(cluster, "image", "show", f"{WEB}:1"))
 
 
+@pytest.mark.long
+@pytest.mark.parametrize("released", ["level-7"], indirect=True)
 def test_the_deletion_of_a_deeper_image_is_undone(too_deep):
     for kind, name in (("image", f"{WEB}:1"), ("repository", WEB)):
         said = cli(too_deep.cluster, kind, "delete", name, "--yes")
@@ -158,6 +163,8 @@ def test_the_deletion_of_a_deeper_image_is_undone(too_deep):
         too_deep.check_pull()
 
 
+@pytest.mark.long
+@pytest.mark.parametrize("released", ["level-7"], indirect=True)
 def test_a_dry_run_predicts_the_refusal_of_a_deeper_image(too_deep, tmp_path):
     cluster = too_deep.cluster
     cli(cluster, "backup", "create", tmp_path / "backup")
@@ -168,18 +175,6 @@ def test_a_dry_run_predicts_the_refusal_of_a_deeper_image(too_deep, tmp_path):
         assert f"{WEB}:1 could not be checked" in cli(cluster, *restore, code=1)
     else:
         cli(cluster, *restore, "--dry-run")
-
-
-def test_level_7_keeps_its_limits_and_sentences(fresh_cluster, tmp_path):
-    with versions.binary(versions.NEXT, CAISSON_TEST_LEVEL="7"):
-        cluster = fresh_cluster(nodes=1)
-    versions.wait_announced(cluster)
-    Nested(cluster, LIMIT + 1)
-    assert "8 steps away from the image that would move" in cli(cluster, "image", "verify", f"{WEB}:1", code=1)
-    cli(cluster, "backup", "create", tmp_path / "backup")
-    cli(cluster, "backup", "restore", tmp_path / "backup", "--repository", WEB, "--into", "again", "--dry-run")
-    cli(cluster, "repository", "delete", WEB, "--yes")
-    assert f"{WEB}:1: repository {WEB} never had this image" in cli(cluster, "tag", "restore", WEB, code=1)
 
 
 def test_a_restore_names_the_attachments_that_it_leaves_out(node):

@@ -362,7 +362,6 @@ def test_a_later_grant_lists_the_public_repositories_of_a_mirror(nodes, logins, 
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("released", ["previous"], indirect=True)
 def test_a_public_mirror_works_at_each_step_of_an_upgrade(fresh_cluster, logins, hub, released):
     with versions.binary(released):
         cluster = fresh_cluster(extra=settings(logins))

@@ -10,7 +10,6 @@ import pytest
 
 import buckets
 import caisson
-import versions
 from buckets import must, run
 from caisson import wait_until
 from cold_content import record, wait_cold
@@ -253,18 +252,6 @@ def test_a_key_that_hangs_is_waited_for_only_once(bucket, fresh_cluster):
     finally:
         over.set()
     wait_until(lambda: pull(cluster, "app", layer).body == layer, 30, "it is back")
-
-
-def test_below_level_8_an_unreadable_object_is_lost_and_still_returns(bucket, fresh_cluster):
-    with versions.binary(versions.NEXT, CAISSON_TEST_LEVEL="7"):
-        node = fresh_cluster(nodes=1, extra=bucket.node_keys + "bucket_cache: 1\n")
-    bucket.give_to(node, store="bucket")
-    layer, key = cold_image(node, bucket, "app")
-    bucket.proxy.rule = lambda request: buckets.error(403, "InvalidObjectState") if request.key.endswith(key) else None
-    assert verify(bucket, node, "--content", code=1) == {key: ("unreadable", "archived")}
-    assert state_of(node, layer) == "lost" and "app:1" in run(node, "status").stdout
-    bucket.proxy.rule = None
-    wait_until(lambda: state_of(node, layer) == "stored", 30, "it is back")
 
 
 def test_verify_keeps_what_it_learns_about_lifecycle_rules(bucket, node):

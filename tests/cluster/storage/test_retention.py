@@ -242,7 +242,6 @@ def test_a_label_spares_a_tag_that_was_just_pulled(cluster):
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("released", ["previous"], indirect=True)
 def test_an_upgrade_ends_labels_without_a_rule_but_not_stated_expiries(fresh_cluster, released):
     with versions.binary(released):
         cluster = fresh_cluster()

@@ -39,17 +39,19 @@ on 2 "$command"
 on 3 "$command"
 within 60 on 1 'caisson status'
 
-# The leader runs the old version, and trusts no anonymous request that another node forwards.
+# The cluster is too old to be upgraded node by node. The package says so, and leaves the old process running.
 close_node 2
 within 60 on 1 'caisson status'
-upgrade 1
-within 60 fails 4 on 1 'caisson cluster transfer-leader node-2' # 4: it leads already.
-within 60 on 1 'caisson status'
-on 1 'caisson gc run --yes; caisson backup create backups; caisson cluster transfer-leader node-3'
-
+on 1 "systemctl show --property MainPID caisson >before
+    { $(block operate/upgrades.md 'apt install'); } 2>&1"
+grep 'stop all its nodes, upgrade them all' /tmp/printed
+on 1 'systemctl show --property MainPID caisson | cmp - before'
+for number in 1 2 3; do on $number 'systemctl stop caisson'; done
+on 1 'systemctl start caisson'
+on 2 "$(block operate/upgrades.md 'apt install')"
 upgrade 3
 within 60 on 1 'caisson status'
-on 2 "$(block operate/upgrades.md 'apt install')"
+on 1 'caisson gc run --yes; caisson backup create backups'
 for number in 1 3; do
     within 60 on 1 'caisson status'
     close_node $number

@@ -64,7 +64,8 @@ static void build_cluster(struct operation *operation)
 
     tls_identity_first_ca(&cluster.ca_certificate, &cluster.ca_key);
     member_of(&world_current()->hosts[0], memory, &member);
-    command_cluster_create(&operation->command, &operation->id, &cluster, &member, NULL);
+    command_cluster_create(&operation->command, &operation->id, &cluster, &member, NULL,
+                           LEVEL_FIRST);
 }
 
 static void token_of(uint64_t number, uint8_t token[32])

@@ -10,6 +10,7 @@
 #include "store/catalog/repositories/blob_commands.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/table.h"
+#include "tests/lib/old_commands.h"
 #include "tests/sim/world/client_private.h"
 #include "tests/sim/world/engine.h"
 #include "tests/sim/world/host.h"

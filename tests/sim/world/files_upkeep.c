@@ -19,6 +19,7 @@
 #include "store/catalog/replay.h"
 #include "store/catalog/repositories/blob_commands.h"
 #include "store/catalog/table.h"
+#include "tests/lib/old_commands.h"
 #include "tests/sim/world/bucket.h"
 #include "tests/sim/world/carry.h"
 #include "tests/sim/world/engine.h"

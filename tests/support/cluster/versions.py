@@ -9,11 +9,12 @@ import caisson
 NEXT = caisson.BINARY.resolve().with_name("caisson-next")
 
 
-@pytest.fixture(name="released", scope="module", params=("oldest", "previous"))
+@pytest.fixture(name="released", scope="module")
 def _released(request):
-    """Returns the program of the oldest release that can be upgraded, or of the last one of a lower level.
-    A test that needs another release passes its name in tests/released/build-old as an indirect parameter."""
-    done = subprocess.run([caisson.ROOT / "tests" / "released" / "build-old", request.param], capture_output=True,
+    """Returns the program of the last release of a lower level. A test that needs another release passes its name in
+    tests/released/build-old as an indirect parameter."""
+    name = getattr(request, "param", "previous")
+    done = subprocess.run([caisson.ROOT / "tests" / "released" / "build-old", name], capture_output=True,
                           text=True, timeout=1800, check=False)
     if done.returncode == 77:
         pytest.skip(done.stderr.strip().splitlines()[-1])
@@ -40,6 +41,13 @@ def run_version(cluster, node, path):
     with binary(path):
         cluster.restart(node)
     cluster.wait_ready()
+
+
+def upgrade_all(cluster):
+    """Stops all nodes and starts them with today's program, as a cluster below the floor needs it."""
+    cluster.script("stop")
+    with binary(caisson.BINARY):
+        cluster.start()
 
 
 def levels(cluster, node=None):

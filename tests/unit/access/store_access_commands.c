@@ -18,6 +18,7 @@
 #include "store/catalog/access/token_keys.h"
 #include "store/catalog/access/trust.h"
 #include "store/catalog/config/bundle.h"
+#include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 #include "tests/lib/next_command.h"
 
@@ -379,7 +380,7 @@ static enum error create_cluster(const char *id, const struct member_record *fir
 {
     const struct cluster_record cluster = {text_of(id), text_of("ca"), text_of("key")};
 
-    ENCODE_COMMAND(&fixture, command_cluster_create, &cluster, first, admin);
+    ENCODE_COMMAND(&fixture, command_cluster_create, &cluster, first, admin, LEVEL_FIRST);
     return fixture_apply(&fixture, &next_command.bytes);
 }
 

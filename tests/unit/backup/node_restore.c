@@ -10,6 +10,7 @@
 #include "store/blobs/place.h"
 #include "store/catalog/access/joining.h"
 #include "store/catalog/content/holders.h"
+#include "store/catalog/level.h"
 #include "store/catalog/machine/catalog_restore.h"
 #include "store/catalog/machine/catalog_snapshot.h"
 #include "store/catalog/recovery/adoption.h"
@@ -68,7 +69,7 @@ static void make_backup(struct backup *backup)
     fixture_init(&fixture);
     command = fixture_command();
     id = fixture_id(&fixture);
-    command_cluster_create(&command, &id, &cluster, &first, NULL);
+    command_cluster_create(&command, &id, &cluster, &first, NULL, LEVEL_FIRST);
     assert_int_equal(fixture_apply(&fixture, &command), OK);
     assert_int_equal(fixture_put_user(&fixture, &ann), OK);
     (void)fixture_image(&fixture, "dev/a", "image", "1.0");

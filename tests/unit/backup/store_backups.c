@@ -8,6 +8,7 @@
 #include "store/catalog/backup/backups.h"
 #include "store/catalog/content/collection.h"
 #include "store/catalog/content/holders.h"
+#include "store/catalog/level.h"
 #include "store/catalog/machine/catalog_snapshot.h"
 #include "store/catalog/recovery/adoption.h"
 #include "store/catalog/replay.h"
@@ -172,7 +173,7 @@ static enum error create(struct catalog_fixture *fixture, const char *id_text, c
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 
-    command_cluster_create(&command, &id, &cluster, &first, admin);
+    command_cluster_create(&command, &id, &cluster, &first, admin, LEVEL_FIRST);
     return fixture_apply(fixture, &command);
 }
 

@@ -9,6 +9,7 @@
 #include "store/catalog/content/leases.h"
 #include "store/catalog/content/pulls.h"
 #include "store/catalog/scans/scan_commands.h"
+#include "tests/lib/old_commands.h"
 #include "tests/lib/registry_scan_fixture.h"
 
 #define DEV   "dev/shop/web"

@@ -15,6 +15,7 @@
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
 #include "tests/lib/catalog_fixture.h"
+#include "tests/lib/old_commands.h"
 
 #define WEB   "dev/web"
 #define OTHER "dev/other"

@@ -84,12 +84,8 @@ static void test_addresses__the_name_wins_over_the_listener(void **)
     made(&fixture, "", "10.0.0.3:5100", "10.0.0.3:5200");
     assert_true(starts(&fixture, "node-3", "0.0.0.0:5100", "0.0.0.0:5200"));
     expect(&fixture, "node-3:5100", "node-3:5200", "0.0.0.0:5100", "0.0.0.0:5200");
-    /* For members that look up no names. */
-    assert_string_equal(fixture.identity.raft_before, "10.0.0.3:5100");
     assert_false(starts(&fixture, "node-3", "0.0.0.0:5100", "0.0.0.0:5200"));
-    assert_string_equal(fixture.identity.raft_before, "10.0.0.3:5100");
     assert_true(starts(&fixture, "[2001:db8::3]", "", ""));
-    assert_string_equal(fixture.identity.raft_before, "");
     expect(&fixture, "[2001:db8::3]:5100", "[2001:db8::3]:5200", "0.0.0.0:5100", "0.0.0.0:5200");
 }
 

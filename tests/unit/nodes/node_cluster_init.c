@@ -350,7 +350,6 @@ static void test_init__further_tokens_and_another_address(void **state)
     assert_string_equal(files.identity.data_address, "127.0.0.1:5200");
     assert_string_equal(files.identity.raft_listen, "127.0.0.1:5100"); /* As it was made. */
     assert_string_equal(files.identity.data_listen, "127.0.0.1:5200");
-    assert_string_equal(files.identity.raft_before, "");
     assert_true(files.identity.member == init.files.identity.member);
     cluster_files_release(&files);
 }

@@ -37,7 +37,7 @@ static void take_over(struct catalog_fixture *fixture, unsigned level)
     catalog_close(fixture->catalog);
     fixture_open(fixture);
     id = fixture_id(fixture);
-    command_cluster_create(&command, &id, &cluster, &first, NULL);
+    command_cluster_create(&command, &id, &cluster, &first, NULL, LEVEL_FIRST);
     assert_int_equal(fixture_apply(fixture, &command), OK);
     command = fixture_command(), id = fixture_id(fixture);
     command_join_token_put(&command, &id, actor, bytes_of(token, 32), UINT32_MAX, 9);

@@ -13,6 +13,7 @@
 #include "base/tls/tls_context.h"
 #include "node/cluster/files.h"
 #include "store/catalog/access/authorities.h"
+#include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 #include "tests/lib/catalog_fixture.h"
 #include "tests/lib/seeds.h"
@@ -61,7 +62,7 @@ static void create(struct world *world)
     assert_int_equal(tls_make_ca(CLUSTER, &certificate, &key, NULL), OK);
     cluster.ca_certificate = buffer_view(&certificate);
     cluster.ca_key = buffer_view(&key);
-    command_cluster_create(&command, &id, &cluster, &first, NULL);
+    command_cluster_create(&command, &id, &cluster, &first, NULL, LEVEL_FIRST);
     assert_int_equal(fixture_apply(&world->catalog, &command), OK);
     buffer_release(&key);
     buffer_release(&certificate);

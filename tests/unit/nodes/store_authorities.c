@@ -5,6 +5,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/pack.h"
+#include "store/catalog/level.h"
 #include "store/catalog/members.h"
 #include "store/catalog/replay.h"
 #include "tests/lib/catalog_fixture.h"
@@ -22,7 +23,7 @@ static void create(struct catalog_fixture *fixture)
 
     fixture_init(fixture);
     id = fixture_id(fixture);
-    command_cluster_create(&command, &id, &cluster, &first, NULL);
+    command_cluster_create(&command, &id, &cluster, &first, NULL, LEVEL_FIRST);
     assert_int_equal(fixture_apply(fixture, &command), OK);
 }
 

@@ -169,11 +169,13 @@ static void test_level__holds_a_new_kind_back_until_all_know_it(void **)
     begin(&fixture);
     assert_int_equal(announce(&fixture, 1, NEXT_LEVEL, "2.0"), OK);
     assert_int_equal(announce(&fixture, 2, NEXT_LEVEL, "2.0"), OK);
-    assert_int_equal(may_propose(&fixture, &why), ERROR_UNSUPPORTED);
-    assert_non_null(strstr(why.text, "node-3 has not announced"));
-    assert_int_equal(announce(&fixture, 3, 1, "1.0"), OK);
+    assert_int_equal(announce(&fixture, 3, LEVEL_FLOOR, "1.0"), OK);
     assert_int_equal(may_propose(&fixture, &why), ERROR_UNSUPPORTED);
     assert_non_null(strstr(why.text, "node-3 runs version 1.0"));
+    add_member(&fixture, 4, "node-4");
+    assert_int_equal(may_propose(&fixture, &why), ERROR_UNSUPPORTED);
+    assert_non_null(strstr(why.text, "node-4 has not announced"));
+    remove_member(&fixture, 4);
     /* Even if somebody proposed it. */
     command = next_command(&fixture);
     assert_int_equal(fixture_apply(&fixture, &command), ERROR_UNSUPPORTED);
@@ -210,7 +212,7 @@ static unsigned part_level(void)
     return NEXT_LEVEL + 1;
 }
 
-/* The kind itself stays usable in a cluster of the first level. */
+/* The kind itself stays usable in a cluster at the floor. */
 static void test_level__counts_what_a_body_may_carry(void **)
 {
     static const struct command_row row = {NEXT_KIND, "test.next", apply_next,
@@ -225,7 +227,85 @@ static void test_level__counts_what_a_body_may_carry(void **)
     fixture_add_rows(&fixture, &row, 1);
     fixture_open(&fixture);
     assert_int_equal(catalog_own_level(fixture.catalog), NEXT_LEVEL + 1);
+    add_member(&fixture, 1, "node-1");
+    assert_int_equal(announce(&fixture, 1, LEVEL_FLOOR, "1.0"), OK);
     assert_int_equal(may_propose(&fixture, &why), OK);
+    fixture_end(&fixture);
+}
+
+/* Releases the command. */
+static enum error ask_about(struct catalog_fixture *fixture, struct buffer *command,
+                            struct reason *why)
+{
+    enum error error = catalog_may_propose(fixture->catalog, buffer_view(command), why);
+
+    buffer_release(command);
+    return error;
+}
+
+static void test_floor__only_what_raises_the_level_is_proposed_below_it(void **)
+{
+    struct catalog_fixture fixture;
+    struct reason why = {""};
+    struct command_id id;
+    struct buffer command;
+
+    begin(&fixture);
+    id = fixture_id(&fixture);
+    for (unsigned level = LEVEL_FLOOR - 1; level <= LEVEL_FLOOR; level++) {
+        assert_int_equal(announce(&fixture, 1, NEXT_LEVEL, "2.0"), OK);
+        assert_int_equal(announce(&fixture, 2, level, "1.0"), OK);
+        assert_int_equal(announce(&fixture, 3, NEXT_LEVEL, "2.0"), OK);
+        command = fixture_command();
+        command_member_announce(&command, &id, text_of("node/x"), 2, NEXT_LEVEL, text_of("2.0"));
+        assert_int_equal(ask_about(&fixture, &command, &why), OK);
+        command = fixture_command();
+        command_member_remove(&command, &id, text_of("admin"), 2, UINT64_MAX);
+        assert_int_equal(ask_about(&fixture, &command, &why), OK);
+        command = fixture_command();
+        command_join_token_delete(&command, &id, text_of("admin"), text_of("hash"));
+        assert_int_equal(ask_about(&fixture, &command, &why),
+                         level < LEVEL_FLOOR ? ERROR_UNAVAILABLE : OK);
+    }
+    assert_non_null(strstr(why.text, "`caisson node delete node-2`"));
+    fixture_end(&fixture);
+}
+
+static uint64_t index_of_rise(struct catalog_fixture *fixture)
+{
+    struct catalog_txn txn;
+    uint64_t index;
+
+    catalog_read(fixture->catalog, &txn);
+    index = catalog_level_index(&txn);
+    catalog_read_end(&txn);
+    return index;
+}
+
+static void test_level__a_new_cluster_begins_at_that_of_its_program(void **)
+{
+    const struct cluster_record cluster = {text_of("0123456789abcdef0123456789abcdef"),
+                                           text_of("certificate"), text_of("key")};
+    const struct member_record first = {.id = 1,
+                                        .name = text_of("node-1"),
+                                        .raft_address = text_of("127.0.0.1:1"),
+                                        .data_address = text_of("127.0.0.1:2")};
+    struct buffer command = fixture_command();
+    struct catalog_fixture fixture;
+    struct command_id id;
+
+    fixture_init(&fixture);
+    catalog_close(fixture.catalog);
+    fixture_add_rows(&fixture, next_rows, 1);
+    fixture_open(&fixture);
+    id = fixture_id(&fixture);
+    command_cluster_create(&command, &id, &cluster, &first, NULL, LEVEL_12);
+    assert_int_equal(fixture_apply(&fixture, &command), OK);
+    assert_int_equal(level_now(&fixture), LEVEL_12);
+    assert_int_equal(announce(&fixture, 1, LEVEL_12, "1.0"), OK);
+    assert_int_equal(index_of_rise(&fixture), 0); /* Its log needs no checkpoint. */
+    assert_int_equal(announce(&fixture, 1, NEXT_LEVEL, "2.0"), OK);
+    assert_int_equal(index_of_rise(&fixture), catalog_applied_index(fixture.catalog));
     fixture_end(&fixture);
 }
 
@@ -286,6 +366,8 @@ int main(void)
         cmocka_unit_test(test_level__holds_a_new_kind_back_until_all_know_it),
         cmocka_unit_test(test_level__an_older_program_does_not_open_the_catalog),
         cmocka_unit_test(test_level__counts_what_a_body_may_carry),
+        cmocka_unit_test(test_floor__only_what_raises_the_level_is_proposed_below_it),
+        cmocka_unit_test(test_level__a_new_cluster_begins_at_that_of_its_program),
         cmocka_unit_test(test_newcomer__counts_for_pushes_once_it_has_announced_itself),
         cmocka_unit_test(test_newcomer__counts_at_once_below_its_level),
     };

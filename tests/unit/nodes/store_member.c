@@ -7,6 +7,7 @@
 #include "store/catalog/access/users.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
+#include "store/catalog/level.h"
 #include "store/catalog/members.h"
 #include "store/catalog/replay.h"
 #include "store/catalog/table.h"
@@ -109,7 +110,7 @@ static enum error create(struct catalog_fixture *fixture)
 
     bindings_init(&bindings, "**", ACTION_ADMIN);
     admin.bindings = buffer_view(&bindings);
-    command_cluster_create(&command, &id, &cluster, &first, &admin);
+    command_cluster_create(&command, &id, &cluster, &first, &admin, LEVEL_FIRST);
     buffer_release(&bindings);
     return fixture_apply(fixture, &command);
 }

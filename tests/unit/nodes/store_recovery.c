@@ -56,7 +56,7 @@ static void form(struct catalog_fixture *fixture)
     catalog_close(fixture->catalog);
     fixture_open(fixture);
     id = fixture_id(fixture);
-    command_cluster_create(&command, &id, &cluster, &first, NULL);
+    command_cluster_create(&command, &id, &cluster, &first, NULL, LEVEL_FIRST);
     assert_int_equal(fixture_apply(fixture, &command), OK);
     command = fixture_command();
     id = fixture_id(fixture);

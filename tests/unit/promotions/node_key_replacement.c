@@ -7,6 +7,7 @@
 #include "promotion/evidence/signature.h"
 #include "store/catalog/access/authorities.h"
 #include "store/catalog/access/token_keys.h"
+#include "store/catalog/level.h"
 #include "store/catalog/recovery/adoption.h"
 #include "store/catalog/replay.h"
 #include "tests/lib/catalog_fixture.h"
@@ -30,7 +31,7 @@ static void create(struct catalog_fixture *fixture, uint64_t member, const char 
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 
-    command_cluster_create(&command, &id, &cluster, &first, NULL);
+    command_cluster_create(&command, &id, &cluster, &first, NULL, LEVEL_FIRST);
     assert_int_equal(fixture_apply(fixture, &command), OK);
 }
 

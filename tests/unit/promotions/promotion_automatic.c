@@ -12,6 +12,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/table.h"
+#include "tests/lib/old_commands.h"
 #include "tests/lib/promotion_fixture.h"
 #include "tests/lib/registry_scan_fixture.h"
 

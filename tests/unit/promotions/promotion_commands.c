@@ -4,6 +4,7 @@
 #include "promotion/plans/candidate.h"
 #include "store/catalog/replay.h"
 #include "tests/lib/audit_fixture.h"
+#include "tests/lib/old_commands.h"
 #include "tests/lib/promotion_fixture.h"
 
 #define WEB "dev/shop/web"
@@ -87,8 +88,12 @@ static void test_commit__has_the_form_that_the_cluster_knows(void **)
         (void)fixture_image(&fixture, WEB, "web", "1.0");
         assert_int_equal(shop_create(&fixture, "A", "test", WEB, "1.0").status, OK);
         id = fixture_id(&fixture);
-        command_promotion_commit_checked(&command, &id, text_of("ci"), shop_id("A", memory),
-                                         &unchecked, level);
+        if (level == LEVEL_7) {
+            command_promotion_commit(&command, &id, text_of("ci"), shop_id("A", memory));
+        } else {
+            command_promotion_commit_checked(&command, &id, text_of("ci"), shop_id("A", memory),
+                                             &unchecked);
+        }
         assert_int_equal(shop_result_of(&fixture, &command).status,
                          level == LEVEL_7 ? OK : ERROR_GATE);
         fixture_release(&fixture);

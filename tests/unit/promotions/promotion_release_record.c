@@ -4,8 +4,8 @@
 
 #include "promotion/policy/pipeline.h"
 #include "promotion/releases/kept_tags.h"
-#include "promotion/releases/level_8.h"
 #include "promotion/releases/list_changes.h"
+#include "promotion/releases/migrations/level_8.h"
 #include "promotion/releases/precedent.h"
 #include "promotion/releases/succession.h"
 #include "tests/lib/nested_fixture.h"

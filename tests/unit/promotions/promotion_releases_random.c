@@ -3,7 +3,7 @@
  * step. Earlier requests are repeated at random times, as CI systems do. A failure names its seed
  * and step. */
 
-#include "promotion/lifecycle/release_migration.h"
+#include "promotion/migrations/release_migration.h"
 #include "promotion/record/revisions.h"
 #include "store/catalog/replay.h"
 #include "tests/lib/keep_fixture.h"

@@ -17,6 +17,7 @@
 #include "store/catalog/table.h"
 #include "store/catalog/untagged_lifetime.h"
 #include "tests/lib/deletion_fixture.h"
+#include "tests/lib/old_commands.h"
 #include "tests/lib/promotion_fixture.h"
 
 /* Going back to what a stage had, and what it had when. */

@@ -14,6 +14,7 @@
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/events/event_log.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/level.h"
 #include "store/catalog/machine/catalog_restore.h"
 #include "store/catalog/machine/catalog_snapshot.h"
 #include "store/catalog/recovery/adoption.h"
@@ -559,7 +560,7 @@ static void restore(struct world *world)
         catalog_restore(fixture->catalog, fixture->index, snapshot_source, &rest, &why), OK);
     snprintf(id, sizeof id, "%032x", world->serial);
     cluster.id = text_of(id);
-    APPLY(world, command_cluster_create, &cluster, &member, NULL);
+    APPLY(world, command_cluster_create, &cluster, &member, NULL, LEVEL_FIRST);
     shop_announce(fixture, member.id, catalog_own_level(fixture->catalog));
     world->model = world->saved;
     world->model.former_members += 2; /* At most. */

@@ -6,6 +6,7 @@
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/commits.h"
+#include "store/catalog/content/migrations/tag_order.h"
 #include "store/catalog/content/newest.h"
 #include "store/catalog/replay.h"
 #include "store/catalog/repositories/manifest_commands.h"

@@ -15,6 +15,7 @@
 #include "store/catalog/content/settings.h"
 #include "store/catalog/replay.h"
 #include "store/catalog/repositories/blob_commands.h"
+#include "tests/lib/old_commands.h"
 #include "tests/lib/set_fixture.h"
 #include "tests/lib/site_fixture.h"
 
@@ -171,7 +172,7 @@ static struct shop_result commit_checked(const struct digest *checked)
 
     command = fixture_command();
     id = fixture_id(&fixture);
-    command_promotion_commit_checked(&command, &id, ADMIN, shop_id("A", memory), checked, LEVEL_8);
+    command_promotion_commit_checked(&command, &id, ADMIN, shop_id("A", memory), checked);
     return shop_result_of(&fixture, &command);
 }
 

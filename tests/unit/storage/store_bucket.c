@@ -12,8 +12,10 @@
 #include "store/catalog/content/settings.h"
 #include "store/catalog/content/wanted_copies.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/level.h"
 #include "store/catalog/replay.h"
 #include "tests/lib/content_fixture.h"
+#include "tests/lib/old_commands.h"
 
 constexpr unsigned LARGE = OBJECT_SMALL_MAX + 1;
 constexpr uint64_t DAY_MS = 24 * 3600 * 1000;
@@ -325,7 +327,7 @@ static void test_release__only_of_cold_content_of_the_owner(void **)
                                   text_of("key")},
          &(struct member_record){1, text_of("node-1"), text_of("127.0.0.1:1"),
                                  text_of("127.0.0.1:2"), text_of("127.0.0.1:3")},
-         NULL);
+         NULL, LEVEL_FIRST);
     MUST(command_bucket_put, ADMIN, &bucket, false);
     evict();
     assert_int_equal(record().n_holders, 2);

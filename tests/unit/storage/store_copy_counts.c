@@ -13,6 +13,7 @@
 #include "store/catalog/placement.h"
 #include "store/catalog/replay.h"
 #include "tests/lib/content_fixture.h"
+#include "tests/lib/old_commands.h"
 #include "tests/lib/site_fixture.h"
 
 #include <fcntl.h>

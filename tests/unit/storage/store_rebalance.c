@@ -16,6 +16,7 @@
 #include "store/catalog/repositories/blob_commands.h"
 #include "store/catalog/table.h"
 #include "tests/lib/catalog_fixture.h"
+#include "tests/lib/old_commands.h"
 
 constexpr unsigned BLOBS = 2000;
 constexpr unsigned BLOB_SIZE = 30 * 1000 * 1000;

@@ -13,6 +13,7 @@
 #include "store/catalog/content/repository_record.h"
 #include "store/catalog/content/rules.h"
 #include "store/catalog/keys.h"
+#include "store/catalog/migrations/releases_cursor.h"
 #include "store/catalog/replay.h"
 #include "tests/lib/content_fixture.h"
 

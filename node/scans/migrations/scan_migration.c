@@ -1,4 +1,4 @@
-#include "node/scans/migration.h"
+#include "node/scans/migrations/scan_migration.h"
 
 #include "base/assert.h"
 #include "base/bytes.h"
@@ -13,8 +13,6 @@
 #include "store/catalog/access/account_name.h"
 #include "store/catalog/catalog_read.h"
 #include "store/catalog/command.h"
-#include "store/catalog/level.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/scans/scan_commands.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
@@ -168,13 +166,11 @@ static void end_pass(struct scan_migration *migration)
 static void tick(struct periodic *job)
 {
     struct scan_migration *migration = container_of(job, struct scan_migration, job);
-    enum step step = STEP_IDLE;
     struct catalog_txn txn;
+    enum step step;
 
     catalog_read(migration->worker->catalog, &txn);
-    if (catalog_level(&txn) >= LEVEL_8) {
-        step = look_on(migration, &txn, periodic_leads(job));
-    }
+    step = look_on(migration, &txn, periodic_leads(job));
     catalog_read_end(&txn);
     if (step == STEP_PREPARED) {
         periodic_begin(job);

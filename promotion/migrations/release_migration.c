@@ -1,4 +1,4 @@
-#include "promotion/lifecycle/release_migration.h"
+#include "promotion/migrations/release_migration.h"
 
 #include "base/assert.h"
 #include "base/pack.h"
@@ -10,6 +10,7 @@
 #include "store/catalog/command.h"
 #include "store/catalog/keys.h"
 #include "store/catalog/level.h"
+#include "store/catalog/migrations/releases_cursor.h"
 #include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
@@ -93,6 +94,14 @@ static bool migrate_tag(struct migration *migration)
         finish_repository(migration, repository);
     }
     return true;
+}
+
+void release_migration_begin(const struct command_context *context, unsigned former_level)
+{
+    if (former_level < LEVEL_9 && !replays_below(context->txn, LEVEL_9) &&
+        table_count(context->txn, TABLE_PROMOTIONS) > 0) {
+        table_put(context->txn, TABLE_META, RELEASES_MIGRATION_KEY, BYTES_NONE);
+    }
 }
 
 void command_releases_migrate_some(struct buffer *out, const struct command_id *id,

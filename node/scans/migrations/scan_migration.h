@@ -1,8 +1,8 @@
-#ifndef NODE_SCANS_MIGRATION_H
-#define NODE_SCANS_MIGRATION_H
+#ifndef NODE_SCANS_MIGRATIONS_SCAN_MIGRATION_H
+#define NODE_SCANS_MIGRATIONS_SCAN_MIGRATION_H
 
 /* Moves the findings and package names of results that were stored below LEVEL_8 out of the
- * catalog, into blobs: one row at a time, on the leader, once the cluster has that level. */
+ * catalog, into blobs: one row at a time, on the leader. */
 
 struct scan_migration;
 struct worker;

@@ -1,5 +1,5 @@
-#ifndef PROMOTION_RELEASES_LEVEL_8_H
-#define PROMOTION_RELEASES_LEVEL_8_H
+#ifndef PROMOTION_RELEASES_MIGRATIONS_LEVEL_8_H
+#define PROMOTION_RELEASES_MIGRATIONS_LEVEL_8_H
 
 #include "base/bytes.h"
 #include "promotion/releases/presence.h"

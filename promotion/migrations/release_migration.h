@@ -1,5 +1,5 @@
-#ifndef PROMOTION_LIFECYCLE_RELEASE_MIGRATION_H
-#define PROMOTION_LIFECYCLE_RELEASE_MIGRATION_H
+#ifndef PROMOTION_MIGRATIONS_RELEASE_MIGRATION_H
+#define PROMOTION_MIGRATIONS_RELEASE_MIGRATION_H
 
 #include "base/bytes.h"
 
@@ -16,6 +16,8 @@ struct unpacker;
 /* A command begins no further tag after it has read this many moves. */
 constexpr unsigned RELEASE_MIGRATION_WORK = 1000;
 
+/* The `upgrade` of the command's row. */
+void release_migration_begin(const struct command_context *context, unsigned former_level);
 /* Migrates the next part, and changes nothing if none is left. */
 void command_releases_migrate(struct buffer *out, const struct command_id *id, struct bytes actor);
 /* The same with another amount of work, which must be at least 1. The records do not depend on it.

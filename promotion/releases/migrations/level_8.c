@@ -1,9 +1,10 @@
-#include "promotion/releases/level_8.h"
+#include "promotion/releases/migrations/level_8.h"
 
 #include "base/digest.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/attachment.h"
 #include "promotion/record/promotion.h"
+#include "store/catalog/content/migrations/tag_order.h"
 #include "store/catalog/content/newest.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/replay.h"
