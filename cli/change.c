@@ -20,8 +20,8 @@
 
 bool cli_asks(const struct cli_args *args)
 {
-    return args->spelling == CLI_NEW && !args->is_sure && !args->is_dry_run &&
-           isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1;
+    return !args->is_sure && !args->is_dry_run && isatty(STDIN_FILENO) == 1 &&
+           isatty(STDERR_FILENO) == 1;
 }
 
 int cli_confirm(const struct cli_args *args, const char *question)
@@ -135,8 +135,7 @@ static void print_name(const struct cli_change *change)
 /* Returns true if the dry run found no difference, and the change has a sentence for that. */
 static bool is_unchanged(const struct cli_change *change, const json_t *trial)
 {
-    return change->unchanged != NULL && trial != NULL &&
-           json_array_size(json_object_get(trial, "changes")) == 0;
+    return change->unchanged != NULL && json_array_size(json_object_get(trial, "changes")) == 0;
 }
 
 static void show_dry_run(const struct cli_change *change, json_t *trial)
@@ -163,7 +162,7 @@ static void show_dry_run(const struct cli_change *change, json_t *trial)
     }
 }
 
-/* trial: NULL if there was none. is_shown: the question came with its difference. */
+/* is_shown: the question came with its difference. */
 static void show_result(const struct cli_change *change, const json_t *trial, bool is_shown,
                         const json_t *answer)
 {
@@ -178,8 +177,6 @@ static void show_result(const struct cli_change *change, const json_t *trial, bo
         change->print(answer);
     } else if (cli_is_quiet()) {
         print_name(change);
-    } else if (change->was_silent && cli_prints_as_released()) {
-        fprintf(stderr, "%s\n", change->done);
     } else if (is_unchanged(change, trial)) {
         cli_line("%s", change->unchanged);
     } else {
@@ -229,18 +226,11 @@ static int make(const struct cli_args *args, const struct cli_change *change, co
     return code;
 }
 
-bool cli_needs_dry_run(const struct cli_args *args)
-{
-    return args->spelling == CLI_NEW || args->is_dry_run;
-}
-
 int cli_change(const struct cli_args *args, const struct cli_change *change)
 {
-    bool is_tried = cli_needs_dry_run(args);
     json_t *trial = NULL;
-    int code = is_tried ? try_call(args->client, &change->call, change->is_stale, &trial) : CLI_OK;
-    json_t *found = is_tried ? json_copy(json_object_get(trial, "warnings"))
-                             : cli_preview_warnings(args->client, &change->call);
+    int code = try_call(args->client, &change->call, change->is_stale, &trial);
+    json_t *found = json_copy(json_object_get(trial, "warnings"));
     struct cli_change warned = *change;
 
     if (found != NULL) {

@@ -11,9 +11,7 @@
  *
  *   (dry run at the server) --> (show and ask) --> the request --> show what changed
  *             `--> --dry-run: show, and stop
- *
- * New spellings always begin with the dry run, which yields the difference. Released ones take
- * only its warnings, and go on if it fails, so that they work with servers that have none. */
+ */
 
 struct cli_change {
     struct cli_call call;  /* Its body is taken over. */
@@ -23,7 +21,6 @@ struct cli_change {
     /* The question, if it destroys content or rights: "Delete the tag web:v1?" */
     const char *question;
     bool asks_if_removing; /* Ask only if the difference removes something. */
-    bool was_silent; /* When it was released: `done` goes to stderr if cli_prints_as_released(). */
     /* Sentences on what the difference does not show: "12 cached images (1.2 GiB) go, too". Taken
      * over; NULL: none. They stand before the question, or go to stderr. */
     json_t *warnings;
@@ -45,10 +42,8 @@ struct cli_change {
 
 /* For changes with a preview of their own, or with several requests. */
 
-/* Whether the change begins with cli_dry_run(). If not, it begins with cli_preview_warnings(). */
-bool cli_needs_dry_run(const struct cli_args *args);
-/* Will cli_confirm() ask? Only a new spelling does, at a terminal, without --yes or --dry-run. The
- * caller then first shows on stderr what would be lost. */
+/* Will cli_confirm() ask? It does at a terminal, without --yes or --dry-run. The caller then first
+ * shows on stderr what would be lost. */
 bool cli_asks(const struct cli_args *args);
 /* CLI_OK: go on. CLI_FAILED, after a message: the answer was not yes. */
 [[nodiscard]] int cli_confirm(const struct cli_args *args, const char *question);
@@ -59,7 +54,7 @@ void cli_print_warnings(const json_t *warnings);
 [[nodiscard]] int cli_dry_run(const struct cli_client *client, const struct cli_call *call,
                               json_t **out);
 /* Only the warnings of that dry run, such as the gates and votes that could no longer pass. The
- * caller owns the list. NULL, without a message: there are none, or the server has no dry run. */
+ * caller owns the list. NULL, without a message: there are none, or the dry run failed. */
 json_t *cli_preview_warnings(const struct cli_client *client, const struct cli_call *call);
 
 #endif

@@ -39,7 +39,6 @@ struct cli_option {
     const char *name; /* Such as "--grant". A short form such as "-o" has its own row. */
     enum cli_option_kind kind;
     void *target;
-    bool is_old;      /* The option still works, but only the name that replaced it is suggested. */
     bool is_duration; /* Its value is a duration, or may be one (cli/duration_option.h). */
 };
 
@@ -50,8 +49,7 @@ struct cli_option {
 /* clang-format off */
 #define CLI_OPTION_KIND(variable)                                                                  \
     _Generic(variable, bool: CLI_FLAG, const char *: CLI_TEXT, struct cli_list: CLI_LIST)
-#define CLI_OPTION(name, variable)     {name, CLI_OPTION_KIND(variable), &(variable), false}
-#define CLI_OLD_OPTION(name, variable) {name, CLI_OPTION_KIND(variable), &(variable), true}
+#define CLI_OPTION(name, variable)     {name, CLI_OPTION_KIND(variable), &(variable)}
 #define CLI_DURATION_OPTION(name, variable)                                                        \
     {name, CLI_OPTION_KIND(variable), &(variable), .is_duration = true}
 /* clang-format on */
@@ -72,17 +70,6 @@ constexpr size_t CLI_ANY = SIZE_MAX; /* As the value of most, this means no limi
 /* No arguments, with the message "WHO takes no argument 'x'". */
 #define CLI_NONE(who) {.hint = who " takes no argument", .shows_first = true}
 
-/* How a command name behaves. Scripts rely on released names, so only new names may prompt for
- * confirmation or follow newer conventions. */
-enum cli_spelling {
-    /* It prompts before destructive changes, and exits with CLI_USAGE for all invalid input. */
-    CLI_NEW,
-    /* It was released and fits the grammar. It keeps its exit codes and never prompts. */
-    CLI_KEPT,
-    /* Like CLI_KEPT, but another name has replaced it, so help and completion omit it. */
-    CLI_OLD,
-};
-
 /* A command line that has passed the checks of its action. */
 struct cli_args {
     char *const *items; /* The arguments, without options. */
@@ -91,9 +78,8 @@ struct cli_args {
     const struct cli_client *client;   /* Ready for requests, or NULL for a standalone action. */
     const char *hint;                  /* The hint of the action's arity, for cli_usage(). */
     const struct cli_setting *setting; /* The action's setting. */
-    enum cli_spelling spelling;
-    bool is_dry_run; /* --dry-run: show what would change, and change nothing. */
-    bool is_sure;    /* --yes was given. */
+    bool is_dry_run;                   /* --dry-run: show what would change, and change nothing. */
+    bool is_sure;                      /* --yes was given. */
 };
 
 /* What a command does. cli_start() sets its options, checks its arguments, prepares the client, and
@@ -117,18 +103,11 @@ struct cli_action {
 /* A row in a table of commands gives an action a name and a help text. Several rows may share
  * one action. Each table ends with a row of zeros. */
 struct cli_command {
-    const char *name; /* One or two words: "serve", "cluster init". */
-    enum cli_spelling spelling;
-    /* One line without a final period. For CLI_OLD, the name of the successor. */
-    const char *summary;
+    const char *name;    /* One or two words: "serve", "cluster init". */
+    const char *summary; /* One line without a final period. */
     /* The synopsis, options and examples for `caisson X --help`. It ends with \n. */
     const char *usage;
     const struct cli_action *action;
 };
-
-/* Defines the row of a replaced command name. Its help shows the successor and the options of
- * the action. remark describes any exit codes of its own and ends with \n, or is "". */
-#define CLI_OLD_SPELLING(name, successor, remark, ...)                                             \
-    {name, CLI_OLD, successor, remark, __VA_ARGS__}
 
 #endif

@@ -60,7 +60,7 @@ static int ask_password(struct cli_client *client)
 {
     static char *password;
 
-    if (password == NULL && client->may_ask && isatty(STDERR_FILENO) == 1) {
+    if (password == NULL && isatty(STDERR_FILENO) == 1) {
         password = cli_ask(CLI_PATH("Password of %s: ", client->user), true);
     }
     client->password = password;
@@ -431,7 +431,7 @@ static int ask(const struct asking *asking, const struct cli_client *client,
     unsigned n_busy = 0;
     int code;
 
-    *reply = (struct cli_reply){.blames_input = client->blames_input};
+    *reply = (struct cli_reply){};
     if (asking->uses_login) {
         at.server = url;
         if (!cli_failover_target(client->server, url)) {
@@ -567,7 +567,7 @@ static int exit_of_status(const struct cli_reply *reply)
 {
     switch (reply->status) {
     case 400:
-        return reply->blames_input ? CLI_USAGE : CLI_FAILED;
+        return CLI_USAGE;
     case 403:
     case 412:
     case 423:

@@ -28,9 +28,7 @@ struct cli_client {
     struct admin_route *admin; /* Stands for a login (own_node_administer()), or NULL. */
     const char *bearer;        /* A token to use instead of user and password, or NULL. */
     bool ignores_login;        /* Ignore the login stored by `caisson login`. */
-    bool blames_input;         /* The exit code for a 400 is CLI_USAGE, not CLI_FAILED. */
     bool is_implied;           /* Neither --server nor CAISSON_URL named the server. */
-    bool may_ask;              /* It may prompt for a missing password at a terminal. */
     bool is_same_machine;      /* Sets is_same_machine of struct cli_call for every call. */
 };
 
@@ -84,8 +82,7 @@ struct cli_reply {
     /* X-Raft-Index, the index of the change or of the state that was read. 0 if the header is
      * missing. */
     uint64_t index;
-    bool blames_input; /* Copied from the client. */
-    bool is_refused;   /* The machine is up, but nothing listens at the server's port. */
+    bool is_refused; /* The machine is up, but nothing listens at the server's port. */
     /* The text says why there is no response, or is empty. The code is the reason for a
      * rejection. */
     struct reason why;
@@ -104,7 +101,7 @@ struct cli_reply {
                               struct cli_reply *reply);
 /* Returns CLI_OK for a 2xx response. Otherwise prints the errors in the response (OCI format)
  * and returns CLI_BLOCKED for 403, 412 and 423, CLI_CONFLICT for 409, CLI_NO_QUORUM for 503,
- * CLI_USAGE for 400 with blames_input, or CLI_FAILED. If a change only waits for a vote
+ * CLI_USAGE for 400, or CLI_FAILED. If a change only waits for a vote
  * (api_waiting_json()), it prints that message and returns CLI_WAITING. */
 [[nodiscard]] int cli_reply_check(const struct cli_reply *reply);
 /* Calls cli_request() and cli_reply_check(), for a request that must succeed. The caller

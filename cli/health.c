@@ -156,7 +156,7 @@ static int run_health(const struct cli_args *)
 }
 
 const struct cli_command cli_health_commands[] = {
-    {"health", CLI_KEPT, "check whether a node is ready", usage,
+    {"health", "check whether a node is ready", usage,
      CLI_ACTION(run_health, CLI_NONE("health"), options, .is_standalone = true)},
     {},
 };

@@ -115,14 +115,6 @@ static int read_any(const struct cli_client *client, const char *text, struct cl
     return code == CLI_OK && out->tag[0] == '\0' && out->digest[0] == '\0' ? refuse(text) : code;
 }
 
-int cli_image_exit(const struct cli_client *client, const char *text, int code)
-{
-    struct cli_image image;
-    bool was_sent = cli_is_plain(text, "/:@", NAME_MAX_SIZE) && !cli_image_parse(text, &image);
-
-    return code == CLI_USAGE && was_sent && !client->blames_input ? CLI_FAILED : code;
-}
-
 const char *cli_image_text(const struct cli_image *image, char out[CLI_IMAGE_TEXT_MAX])
 {
     if (image->tag[0] != '\0') {

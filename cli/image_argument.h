@@ -51,9 +51,6 @@ struct cli_image {
 [[nodiscard]] bool cli_image_parse(const char *text, struct cli_image *out);
 /* Make such a prefix whole, among the repository's images and those that it has lost. */
 [[nodiscard]] int cli_image_recall(const struct cli_client *client, struct cli_image *image);
-/* For released spellings that left it to the server to refuse a malformed name: their exit code,
- * from the one that a function above gave for the text. */
-[[nodiscard]] int cli_image_exit(const struct cli_client *client, const char *text, int code);
 
 /* "dev/web:1.0", or without a tag "dev/web@sha256:4f53cda18c2b", for sentences. The storage lasts
  * until the end of the enclosing block. */

@@ -211,14 +211,12 @@ int cli_start(const struct cli_command *command, int argc, char **argv)
     int n, code;
 
     PRE(action->arity.hint != NULL || action->arity.most == 0);
-    client = (struct cli_client){.blames_input = command->spelling == CLI_NEW,
-                                 .may_ask = command->spelling == CLI_NEW};
+    client = (struct cli_client){};
     started = (struct cli_args){.items = argv + 1,
                                 .hint = action->arity.hint != NULL
                                             ? action->arity.hint
                                             : "invalid usage; run the command with --help",
-                                .setting = action->setting,
-                                .spelling = command->spelling};
+                                .setting = action->setting};
     n = take_options(argc, argv, command);
     if (n < 0) {
         return CLI_USAGE;

@@ -14,8 +14,6 @@ static struct {
     bool is_quiet;
 } given;
 
-static bool is_as_released;
-
 const struct cli_option cli_output_options[] = {
     CLI_OPTION("--output", given.format),
     CLI_OPTION("-o", given.format),
@@ -76,16 +74,6 @@ bool cli_is_brief(void)
 {
     return terminal_columns(STDOUT_FILENO) > 0 && !cli_wants_wide() && !cli_wants_data() &&
            !cli_is_quiet();
-}
-
-void cli_output_begin(enum cli_spelling spelling)
-{
-    is_as_released = spelling != CLI_NEW && isatty(STDOUT_FILENO) != 1;
-}
-
-bool cli_prints_as_released(void)
-{
-    return is_as_released;
 }
 
 void cli_print_data(const json_t *document)

@@ -4,7 +4,6 @@
 #include "base/clock.h"
 #include "base/text/byte_size.h"
 #include "base/text/duration.h"
-#include "cli/output.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -21,8 +20,6 @@ const char *quantity_time(uint64_t wall_ms, char text[QUANTITY_TEXT_MAX])
 
     if (wall_ms == 0) {
         snprintf(text, QUANTITY_TEXT_MAX, "-");
-    } else if (cli_prints_as_released()) {
-        clock_format(wall_ms, text);
     } else {
         clock_format(wall_ms, exact);
         snprintf(text, QUANTITY_TEXT_MAX, "%.10s %.5s", exact, exact + 11);

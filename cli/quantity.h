@@ -19,7 +19,7 @@ constexpr int QUANTITY_TEXT_MAX = 56;
 
 /* "9.6 GiB", "873 B". */
 const char *quantity_size(uint64_t bytes, char text[QUANTITY_TEXT_MAX]);
-/* "2026-12-26 05:11", in UTC; "2026-12-26T05:11:55.173Z" if cli_prints_as_released(). */
+/* "2026-12-26 05:11", in UTC. */
 const char *quantity_time(uint64_t wall_ms, char text[QUANTITY_TEXT_MAX]);
 /* "3h ago", "in 2d". */
 const char *quantity_age(uint64_t wall_ms, char text[QUANTITY_TEXT_MAX]);

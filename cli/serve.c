@@ -196,7 +196,7 @@ static int run_serve(const struct cli_args *)
 }
 
 const struct cli_command cli_serve_commands[] = {
-    {"serve", CLI_KEPT, "run a registry node, by default on 127.0.0.1:5000", usage,
+    {"serve", "run a registry node, by default on 127.0.0.1:5000", usage,
      CLI_ACTION(run_serve, CLI_NONE("serve"), options, .is_standalone = true,
                 .has_no_results = true)},
     {},

@@ -1,7 +1,6 @@
 #include "cli/table.h"
 
 #include "base/assert.h"
-#include "base/clock.h"
 #include "base/controls.h"
 #include "base/grow.h"
 #include "base/memory.h"
@@ -258,8 +257,6 @@ static void add_cell(struct cli_table *table, const struct cli_column *column, c
 
     if (column->absent != NULL && is_absent) {
         cli_table_cell(table, "%s", column->absent);
-    } else if (column->old_cell != NULL && cli_prints_as_released()) {
-        column->old_cell(table, value);
     } else if (column->cell != NULL) {
         column->cell(table, value);
     } else {
@@ -330,12 +327,7 @@ void cli_fields_print(const struct cli_column *columns, const json_t *object)
     }
     cli_table_init(&table, 2, NULL);
     for (const struct cli_column *column = columns; column->heading != NULL; column++) {
-        if (column->key != NULL && cli_prints_as_released()) {
-            cli_table_cell(&table, "%s%s%s", column->in != NULL ? column->in : "",
-                           column->in != NULL ? " " : "", column->key);
-        } else {
-            add_label(&table, cli_heading(column->at_terminal, column->heading));
-        }
+        add_label(&table, cli_heading(column->at_terminal, column->heading));
         add_cell(&table, column, object);
         if (table.cells[table.n_cells - 1][0] == '\0') {
             free(table.cells[--table.n_cells]);
@@ -363,14 +355,6 @@ void cli_cell_size(struct cli_table *table, const json_t *value)
 void cli_cell_time(struct cli_table *table, const json_t *value)
 {
     cli_table_cell(table, "%s", CLI_TIME(cli_time_of(value)));
-}
-
-void cli_cell_minute(struct cli_table *table, const json_t *value)
-{
-    char exact[CLOCK_TEXT_MAX];
-
-    clock_format(cli_time_of(value), exact);
-    cli_table_cell(table, "%.10s %.5s", exact, exact + 11);
 }
 
 void cli_cell_age(struct cli_table *table, const json_t *value)

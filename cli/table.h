@@ -35,8 +35,6 @@ struct cli_column {
     bool is_minor;      /* A terminal that is too narrow drops it first, from right to left. */
     /* A clearer heading for people. Pipes keep the one that scripts know. NULL: the same. */
     const char *at_terminal;
-    /* In place of cell if cli_prints_as_released(); NULL: it has not changed. */
-    void (*old_cell)(struct cli_table *table, const json_t *value);
     bool hides_unknown; /* A terminal hides the column if every row says "unknown". */
     bool is_optional;   /* cli_table_list() leaves it out if the first object lacks the key. */
 };
@@ -47,8 +45,7 @@ void cli_table_list(const struct cli_column *columns, const json_t *list);
 void cli_table_open(struct cli_table *table, const struct cli_column *columns);
 void cli_table_row(struct cli_table *table, const struct cli_column *columns, const json_t *object);
 /* Print one object as rows of "Name: value", without the empty ones; -q: only the first value.
- * Headings in capitals are rewritten, so that `show` can use the columns of `list`. If
- * cli_prints_as_released(), the rows are "key value", or "in key value". */
+ * Headings in capitals are rewritten, so that `show` can use the columns of `list`. */
 void cli_fields_print(const struct cli_column *columns, const json_t *object);
 
 /* Cells for common values. Times are read by cli_time_of(); cli/quantity.h has the same forms for
@@ -63,9 +60,6 @@ void cli_cell_short(struct cli_table *table, const json_t *value);   /* A digest
 void cli_cell_count(struct cli_table *table, const json_t *value);   /* The length of a list. */
 void cli_cell_list(struct cli_table *table, const json_t *value);    /* "a, b". */
 void cli_cell_words(struct cli_table *table, const json_t *value);   /* "a,b". */
-
-/* For old_cell: "2026-11-23 18:00", where cli_cell_time() would give the whole time. */
-void cli_cell_minute(struct cli_table *table, const json_t *value);
 
 /* --- any table, cell by cell ------------------------------------------------------------------ */
 

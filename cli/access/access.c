@@ -106,7 +106,7 @@ static int run_deny(const struct cli_args *args)
 static const struct cli_option revoke_options[] = {CLI_OPTION("--deny", given.is_deny), {}};
 
 const struct cli_command cli_access_commands[] = {
-    {"access list", CLI_KEPT, "list permissions and where they come from",
+    {"access list", "list permissions and where they come from",
      "Usage: caisson access list [SUBJECT]\n"
      "\n"
      "SUBJECT is a user, a robot, group:NAME, or anonymous (everyone, including\n"
@@ -116,7 +116,7 @@ const struct cli_command cli_access_commands[] = {
      "Example:\n"
      "  caisson access list alice\n",
      CLI_ACTION(run_list, {0, 1, NAME_A_SUBJECT})},
-    {"access grant", CLI_KEPT, "grant permissions to a user, a group or everyone",
+    {"access grant", "grant permissions to a user, a group or everyone",
      "Usage: caisson access grant SUBJECT ACTIONS:PATTERN...\n"
      "\n"
      "SUBJECT is a user, a robot, group:NAME, or anonymous (everyone, including\n"
@@ -127,7 +127,7 @@ const struct cli_command cli_access_commands[] = {
      "  caisson access grant alice 'add,attach:dev/**'\n"
      "  caisson access grant anonymous 'pull:public/**'\n",
      CLI_ACTION(run_grant, SUBJECT_AND_GRANTS, .changes = true)},
-    {"access revoke", CLI_KEPT, "revoke grants or deny rules",
+    {"access revoke", "revoke grants or deny rules",
      "Usage: caisson access revoke SUBJECT ACTIONS:PATTERN... [OPTIONS]\n"
      "\n"
      "  --deny   remove a deny rule instead of a grant\n"
@@ -139,7 +139,7 @@ const struct cli_command cli_access_commands[] = {
      "  caisson access revoke alice 'push:dev/**'\n"
      "  caisson access revoke alice 'push:dev/secret/**' --deny\n",
      CLI_ACTION(run_revoke, SUBJECT_AND_GRANTS, revoke_options, .changes = true)},
-    {"access deny", CLI_KEPT, "deny actions, even if a grant allows them",
+    {"access deny", "deny actions, even if a grant allows them",
      "Usage: caisson access deny SUBJECT ACTIONS:PATTERN...\n"
      "\n"
      "Creates a deny rule for the subject, or for all members of a group. A deny rule\n"

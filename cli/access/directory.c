@@ -113,9 +113,7 @@ static void state_cell(struct cli_table *table, const json_t *value)
 {
     const char *state = json_is_string(value) ? json_string_value(value) : "-";
 
-    cli_table_cell(table, "%s",
-                   strcmp(state, "answers") == 0 && !cli_prints_as_released() ? "no failure seen"
-                                                                              : state);
+    cli_table_cell(table, "%s", strcmp(state, "answers") == 0 ? "no failure seen" : state);
 }
 
 static void ca_cell(struct cli_table *table, const json_t *ca)
@@ -223,41 +221,6 @@ static const struct cli_option update_options[] = {
     {},
 };
 
-/* Replace the name of a file by the file's content, under another key. False: after a message. */
-static bool take_file(json_t *body, const char *from, const char *to,
-                      bool (*add)(json_t *body, const char *key, const char *path))
-{
-    const char *path = json_member_string(body, from);
-    bool is_added = path == NULL || add(body, to, path);
-
-    (void)json_object_del(body, from);
-    return is_added;
-}
-
-static int run_put(const struct cli_args *args)
-{
-    json_t *body = config_file_as("directory", args->items[0]);
-    const char *name = CLI_TEXT_OF("%s", cli_text(body, "directory"));
-
-    if (body == NULL) {
-        return CLI_USAGE;
-    }
-    if (!cli_is_name(name)) {
-        json_decref(body);
-        return cli_fail(
-            CLI_USAGE,
-            "%s: \"directory\" must be a name of letters, digits, '.', '_' and '-', such as corp",
-            args->items[0]);
-    }
-    json_object_del(body, "directory");
-    if (!take_file(body, "password_file", "password", cli_add_secret) ||
-        !take_file(body, "ca_file", "ca", cli_add_pem)) {
-        json_decref(body);
-        return CLI_USAGE;
-    }
-    return cli_setting_change(args, SETTING_PUT, name, body);
-}
-
 static void print_directories(const json_t *body)
 {
     static const struct cli_column columns[] = {
@@ -280,23 +243,23 @@ static int run_list(const struct cli_args *args)
     CLI_ACTION(run, __VA_ARGS__, .changes = true, .setting = &directory_setting)
 
 const struct cli_command cli_directory_commands[] = {
-    {"directory list", CLI_KEPT, "list directories and their status",
+    {"directory list", "list directories and their status",
      "Usage: caisson directory list\n"
      "\n"
      "Example:\n"
      "  caisson directory list\n",
      CLI_ACTION(run_list)},
-    {"directory show", CLI_NEW, "show the settings and the state of a directory",
+    {"directory show", "show the settings and the state of a directory",
      "Usage: caisson directory show NAME\n"
      "\n"
      "Example:\n"
      "  caisson directory show corp\n",
      CLI_SETTING_SHOW(directory_setting, ONE_DIRECTORY)},
-    {"directory create", CLI_NEW, "let users of an LDAP directory log in", create_usage,
+    {"directory create", "let users of an LDAP directory log in", create_usage,
      CHANGE(run_create, ONE_DIRECTORY, create_options)},
-    {"directory update", CLI_NEW, "change the settings of a directory", update_usage,
+    {"directory update", "change the settings of a directory", update_usage,
      CHANGE(cli_setting_update, ONE_DIRECTORY, update_options)},
-    {"directory delete", CLI_NEW, "delete a directory, so its users cannot log in",
+    {"directory delete", "delete a directory, so its users cannot log in",
      "Usage: caisson directory delete NAME\n"
      "\n"
      "Users who can log in no other way are disabled, with their keys, until you link\n"
@@ -305,11 +268,5 @@ const struct cli_command cli_directory_commands[] = {
      "Example:\n"
      "  caisson directory delete corp\n",
      CHANGE(cli_setting_delete, ONE_DIRECTORY)},
-    CLI_OLD_SPELLING(
-        "directory put", "directory create",
-        "To grant permissions to its groups, use `caisson group create --directory`.\n",
-        CHANGE(run_put, {1, 1, "specify one file"})),
-    CLI_OLD_SPELLING("directory remove", "directory delete", "",
-                     CHANGE(cli_setting_delete, ONE_DIRECTORY)),
     {},
 };

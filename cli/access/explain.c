@@ -14,10 +14,6 @@
 
 #define EXPLAIN "/api/v1/access/explain"
 
-static struct {
-    const char *request;
-} given;
-
 static void print_grant(const json_t *grant)
 {
     const char *through = json_member_string(grant, "through");
@@ -138,18 +134,8 @@ static int run_why(const struct cli_args *args)
                : CLI_USAGE;
 }
 
-static const struct cli_option explain_options[] = {CLI_OPTION("--request", given.request), {}};
-
-static int run_explain(const struct cli_args *args)
-{
-    if (args->n != (given.request != NULL ? 0 : 3)) {
-        return cli_usage(args);
-    }
-    return given.request != NULL ? show_request(args, given.request) : run_why(args);
-}
-
 const struct cli_command cli_explain_commands[] = {
-    {"access why", CLI_NEW, "explain why a user is allowed or denied an action",
+    {"access why", "explain why a user is allowed or denied an action",
      "Usage: caisson access why [USER] ACTION REPOSITORY\n"
      "\n"
      "For promote, add :TAG to REPOSITORY to check whether the next stage accepts the\n"
@@ -161,7 +147,7 @@ const struct cli_command cli_explain_commands[] = {
      "Example:\n"
      "  caisson access why alice push prod/shop/web\n",
      CLI_ACTION(run_why, {2, 3, "specify a user (optional), an action and a repository"})},
-    {"request show", CLI_NEW, "show how each node handled a request",
+    {"request show", "show how each node handled a request",
      "Usage: caisson request show ID\n"
      "\n"
      "ID is the value of the X-Request-Id header in the response to the request.\n"
@@ -171,10 +157,5 @@ const struct cli_command cli_explain_commands[] = {
      "Example:\n"
      "  caisson request show 4c6f0a94d7e21b35\n",
      CLI_ACTION(run_request, {1, 1, "specify one request by its X-Request-Id"})},
-    CLI_OLD_SPELLING(
-        "explain", "access why", "Exit codes: 0 allowed, 2 denied\n",
-        CLI_ACTION(run_explain,
-                   {0, 3, "specify a user, an action and a repository, or only --request ID"},
-                   explain_options)),
     {},
 };

@@ -33,7 +33,6 @@ static int prepare_group(struct setting_call *call)
     json_t *body = call->change.call.body, *outside;
     int code;
 
-    call->change.was_silent = true;
     if (call->verb == SETTING_DELETE) {
         return CLI_OK;
     }
@@ -54,34 +53,6 @@ static int prepare_group(struct setting_call *call)
     return edit_list_apply(outside, &given.outside);
 }
 
-static void print_old_grants(const json_t *list, const char *heading)
-{
-    const struct cli_column columns[] = {
-        {heading, "actions", cli_cell_words}, {"WHERE", "repositories", .absent = "?"}, {}};
-
-    printf("\n");
-    cli_table_list(columns, list);
-}
-
-static void print_old_group(const json_t *group)
-{
-    const json_t *members = json_object_get(group, "members");
-    const json_t *outside = json_object_get(group, "outside");
-
-    printf("members:");
-    for (size_t i = 0; i < json_array_size(members); i++) {
-        printf(" %s", json_string_value(json_array_get(members, i)));
-    }
-    for (size_t i = 0; i < json_array_size(outside); i++) {
-        printf("\nall of: %s", json_string_value(json_array_get(outside, i)));
-    }
-    printf("\n");
-    print_old_grants(json_object_get(group, "bindings"), "MAY");
-    if (json_object_get(group, "deny") != NULL) {
-        print_old_grants(json_object_get(group, "deny"), "MAY NOT");
-    }
-}
-
 static void print_group(const json_t *group)
 {
     static const struct cli_column fields[] = {
@@ -93,11 +64,7 @@ static void print_group(const json_t *group)
         {},
     };
 
-    if (cli_prints_as_released() && !cli_is_quiet()) {
-        print_old_group(group);
-    } else {
-        cli_fields_print(fields, group);
-    }
+    cli_fields_print(fields, group);
 }
 
 static const struct cli_setting group_setting = {"group", "/api/v1/groups", .read = read_group,
@@ -126,8 +93,6 @@ static const char create_usage[] =
         CLI_OPTION("--directory", given.outside.all), CLI_OPTION("--claim", given.outside.all)
 
 static const struct cli_option create_options[] = {CREATE_OPTIONS, {}};
-static const struct cli_option put_options[] = {
-    CREATE_OPTIONS, EDIT_LIST_OPTIONS("member", given.members), {}};
 
 static const char update_usage[] =
     "Usage: caisson group update NAME [OPTIONS]\n"
@@ -198,23 +163,23 @@ static int run_list(const struct cli_args *args)
 }
 
 const struct cli_command cli_group_commands[] = {
-    {"group list", CLI_KEPT, "list groups",
+    {"group list", "list groups",
      "Usage: caisson group list\n"
      "\n"
      "Example:\n"
      "  caisson group list\n",
      CLI_ACTION(run_list)},
-    {"group show", CLI_KEPT, "show the members and grants of a group",
+    {"group show", "show the members and grants of a group",
      "Usage: caisson group show NAME\n"
      "\n"
      "Example:\n"
      "  caisson group show web\n",
      CLI_SETTING_SHOW(group_setting, ONE_GROUP)},
-    {"group create", CLI_NEW, "create a group of users who share permissions", create_usage,
+    {"group create", "create a group of users who share permissions", create_usage,
      CLI_SETTING(create, group_setting, ONE_GROUP, create_options)},
-    {"group update", CLI_NEW, "add or remove members and grants", update_usage,
+    {"group update", "add or remove members and grants", update_usage,
      CLI_SETTING(update, group_setting, ONE_GROUP, update_options)},
-    {"group delete", CLI_NEW, "delete a group, but not its members",
+    {"group delete", "delete a group, but not its members",
      "Usage: caisson group delete NAME\n"
      "\n"
      "Deletes a group, and lists the gates and pipeline changes that then lack enough\n"
@@ -224,9 +189,5 @@ const struct cli_command cli_group_commands[] = {
      "Example:\n"
      "  caisson group delete web\n",
      CLI_SETTING(delete, group_setting, ONE_GROUP)},
-    CLI_OLD_SPELLING("group add", "group create", "",
-                     CLI_SETTING(put, group_setting, ONE_GROUP, put_options)),
-    CLI_OLD_SPELLING("group remove", "group delete", "",
-                     CLI_SETTING(delete, group_setting, ONE_GROUP)),
     {},
 };

@@ -255,7 +255,7 @@ static int read_rows(const struct import_order *order, json_t **rows)
     return error == OK ? CLI_OK : cli_fail_with(error, &why);
 }
 
-int harbor_import(const struct cli_args *args, const struct import_order *order, bool is_wanted)
+int harbor_import(const struct cli_args *args, const struct import_order *order)
 {
     json_t *rows = NULL;
     int code = read_rows(order, &rows);
@@ -266,19 +266,18 @@ int harbor_import(const struct cli_args *args, const struct import_order *order,
     if (!cli_wants_data() && !cli_is_quiet()) {
         print_rows(rows);
     }
-    if (is_wanted) {
+    if (!args->is_dry_run) {
         code = cli_confirm(args, "Import Harbor's accounts, permissions and quotas?");
         code = code == CLI_OK ? make_rows(args->client, rows) : code;
     } else {
-        fprintf(stderr, "Nothing was changed: %s.\n",
-                args->is_dry_run ? "this was a dry run" : "add --yes to make these changes");
+        fprintf(stderr, "Nothing was changed: this was a dry run.\n");
     }
     if (cli_wants_data()) {
         cli_print_data(rows);
     } else {
         print_secrets(rows);
     }
-    if (code == CLI_OK && args->spelling == CLI_NEW) {
+    if (code == CLI_OK) {
         code = report_left_out(rows);
     }
     json_decref(rows);

@@ -45,14 +45,12 @@ static const struct edit_member members[] = {
 
 static int read_issuer(const struct setting_call *call, json_t *body)
 {
-    int unreadable = call->args->spelling == CLI_NEW ? CLI_USAGE : CLI_FAILED;
-
     if ((given.secret_file != NULL && !cli_add_secret(body, "client_secret", given.secret_file)) ||
         (given.device_secret_file != NULL &&
          !cli_add_secret(body, "device_client_secret", given.device_secret_file)) ||
         (given.keys_file != NULL &&
          json_object_set_new(body, "jwks", cli_read_yaml(given.keys_file)) != 0)) {
-        return unreadable;
+        return CLI_USAGE;
     }
     return (given.ca_file == NULL || cli_add_pem(body, "ca", given.ca_file)) &&
                    (given.authority_file == NULL ||
@@ -61,23 +59,11 @@ static int read_issuer(const struct setting_call *call, json_t *body)
                : CLI_USAGE;
 }
 
-static void print_count(const json_t *issuer)
-{
-    long long n = json_member_int(issuer, "keys", 0);
-
-    cli_line("%s: %lld %s%s", cli_text_or(issuer, "name", "?"), n,
-             json_object_get(issuer, "certificate_ca") != NULL ? "certificate" : "key",
-             cli_plural(n));
-}
-
 static int prepare_issuer(struct setting_call *call)
 {
     bool moves = call->verb == SETTING_UPDATE && given.url != NULL &&
                  strcmp(given.url, cli_text(call->current, "url")) != 0;
 
-    if (call->verb == SETTING_PUT && !cli_is_quiet()) {
-        call->change.print = print_count;
-    }
     if (moves && given.secret_file == NULL &&
         json_is_true(json_object_get(call->current, "has_secret"))) {
         return cli_fail(
@@ -205,7 +191,7 @@ static int check_keys(const struct cli_args *args, int code)
     json_t *answer, *issuer;
     size_t i;
 
-    if (code != CLI_OK || args->is_dry_run || (args->spelling != CLI_NEW && cli_wants_data())) {
+    if (code != CLI_OK || args->is_dry_run) {
         return code;
     }
     code = cli_fetch(args->client, &(struct cli_call){"GET", ISSUERS}, &answer);
@@ -236,11 +222,6 @@ static int run_create(const struct cli_args *args)
 static int run_update(const struct cli_args *args)
 {
     return check_keys(args, cli_setting_update(args));
-}
-
-static int run_put(const struct cli_args *args)
-{
-    return check_keys(args, cli_setting_put(args));
 }
 
 /* --- list ------------------------------------------------------------------------------------- */
@@ -282,23 +263,23 @@ static int run_list(const struct cli_args *args)
     CLI_ACTION(run, ONE_ISSUER, options, .changes = true, .setting = &issuer_setting)
 
 const struct cli_command cli_issuer_commands[] = {
-    {"issuer list", CLI_KEPT, "list issuers and the status of their keys",
+    {"issuer list", "list issuers and the status of their keys",
      "Usage: caisson issuer list\n"
      "\n"
      "Example:\n"
      "  caisson issuer list\n",
      CLI_ACTION(run_list)},
-    {"issuer show", CLI_NEW, "show the settings of an issuer",
+    {"issuer show", "show the settings of an issuer",
      "Usage: caisson issuer show NAME\n"
      "\n"
      "Example:\n"
      "  caisson issuer show github\n",
      CLI_SETTING_SHOW(issuer_setting, ONE_ISSUER)},
-    {"issuer create", CLI_NEW, "accept tokens or certificates from an issuer", create_usage,
+    {"issuer create", "accept tokens or certificates from an issuer", create_usage,
      CHANGE(run_create, options)},
-    {"issuer update", CLI_NEW, "change the settings of an issuer", update_usage,
+    {"issuer update", "change the settings of an issuer", update_usage,
      CHANGE(run_update, update_options)},
-    {"issuer delete", CLI_NEW, "delete an issuer and stop accepting its tokens",
+    {"issuer delete", "delete an issuer and stop accepting its tokens",
      "Usage: caisson issuer delete NAME\n"
      "\n"
      "Users who can log in no other way are disabled, with their keys, until you link\n"
@@ -307,7 +288,5 @@ const struct cli_command cli_issuer_commands[] = {
      "Example:\n"
      "  caisson issuer delete github\n",
      CHANGE(cli_setting_delete, NULL)},
-    CLI_OLD_SPELLING("issuer put", "issuer create", "", CHANGE(run_put, options)),
-    CLI_OLD_SPELLING("issuer remove", "issuer delete", "", CHANGE(cli_setting_delete, NULL)),
     {},
 };

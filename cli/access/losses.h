@@ -5,7 +5,7 @@
 
 /* Warnings of what a change of accounts or rights takes away. */
 
-/* For SETTING_PUT: warn of the members and grants that the lists of the body replace. */
+/* Warn of the members and grants that the lists of the body replace. */
 void losses_of_lists(struct setting_call *call);
 
 #endif

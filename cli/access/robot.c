@@ -40,7 +40,6 @@ static int prepare_robot(struct setting_call *call)
     struct cli_change *change = &call->change;
 
     if (call->verb == SETTING_DELETE) {
-        change->was_silent = true;
         return CLI_OK;
     }
     change->question = given.less.n > 0 ? change->question : NULL;
@@ -108,12 +107,6 @@ static const struct cli_option create_options[] = {
     CLI_DURATION_OPTION("--for", given.life),
     {},
 };
-static const struct cli_option add_options[] = {
-    CLI_OPTION("--grant", given.grants),
-    CLI_OPTION("--person", given.person),
-    CLI_OPTION("--expires", given.life),
-    {},
-};
 
 static int run_create(const struct cli_args *args)
 {
@@ -161,7 +154,6 @@ static const char rotate_usage[] =
 static const struct cli_option rotate_options[] = {
     CLI_DURATION_OPTION("--overlap", given.overlap),
     CLI_DURATION_OPTION("--for", given.life),
-    CLI_OLD_OPTION("--expires", given.life),
     {},
 };
 
@@ -214,23 +206,23 @@ static int run_list(const struct cli_args *args)
     CLI_ACTION(run, ONE_ROBOT, options, .changes = true, .setting = &robot_setting)
 
 const struct cli_command cli_robot_commands[] = {
-    {"robot list", CLI_KEPT, "list robots and their keys",
+    {"robot list", "list robots and their keys",
      "Usage: caisson robot list\n"
      "\n"
      "Example:\n"
      "  caisson robot list\n",
      CLI_ACTION(run_list)},
-    {"robot show", CLI_NEW, "show the permissions and keys of a robot",
+    {"robot show", "show the permissions and keys of a robot",
      "Usage: caisson robot show NAME\n"
      "\n"
      "Example:\n"
      "  caisson robot show ci\n",
      CLI_SETTING_SHOW(robot_setting, ONE_ROBOT)},
-    {"robot create", CLI_NEW, "create an account for a program, with a key", create_usage,
+    {"robot create", "create an account for a program, with a key", create_usage,
      CHANGE(run_create, create_options)},
-    {"robot update", CLI_NEW, "change a robot's permissions or responsible user", update_usage,
+    {"robot update", "change a robot's permissions or responsible user", update_usage,
      CHANGE(cli_setting_update, update_options)},
-    {"robot delete", CLI_NEW, "delete a robot and revoke its keys",
+    {"robot delete", "delete a robot and revoke its keys",
      "Usage: caisson robot delete NAME\n"
      "\n"
      "Lists the gates that can no longer pass without the robot's reports.\n"
@@ -238,9 +230,7 @@ const struct cli_command cli_robot_commands[] = {
      "Example:\n"
      "  caisson robot delete ci\n",
      CHANGE(cli_setting_delete, NULL)},
-    {"robot rotate", CLI_KEPT, "create a new key for a robot", rotate_usage,
+    {"robot rotate", "create a new key for a robot", rotate_usage,
      CLI_ACTION(run_rotate, ONE_ROBOT, rotate_options, .changes = true)},
-    CLI_OLD_SPELLING("robot add", "robot create", "", CHANGE(run_create, add_options)),
-    CLI_OLD_SPELLING("robot remove", "robot delete", "", CHANGE(cli_setting_delete, NULL)),
     {},
 };

@@ -217,16 +217,8 @@ static const struct cli_option test_options[] = {
     {},
 };
 
-static int test_either(const struct cli_args *args)
-{
-    if (args->n == 1) {
-        return test_issuer(args);
-    }
-    return given.token_file == NULL ? test_directory(args) : cli_usage(args);
-}
-
 const struct cli_command cli_trial_commands[] = {
-    {"directory test", CLI_NEW, "test the lookup of a user in a directory",
+    {"directory test", "test the lookup of a user in a directory",
      "Usage: caisson directory test DIRECTORY USER\n"
      "\n"
      "Shows the duration and result of each step: the connection, the user search and\n"
@@ -240,7 +232,7 @@ const struct cli_command cli_trial_commands[] = {
      "  caisson directory test corp alice\n",
      CLI_ACTION(test_directory,
                 {2, 2, "specify a directory and a user in that directory", cli_is_name})},
-    {"issuer test", CLI_NEW, "test the login settings of an issuer",
+    {"issuer test", "test the login settings of an issuer",
      "Usage: caisson issuer test NAME [OPTIONS]\n"
      "\n"
      "  --token-file FILE  also show the account and groups for this ID token, or for\n"
@@ -254,11 +246,5 @@ const struct cli_command cli_trial_commands[] = {
      "Example:\n"
      "  caisson issuer test okta\n",
      CLI_ACTION(test_issuer, CLI_ONE_NAME("issuer"), test_options)},
-    CLI_OLD_SPELLING(
-        "access test", "directory test", "Exit code 1: a step failed, or there is a warning.\n",
-        CLI_ACTION(
-            test_either,
-            {1, 2, "specify a directory and a user in that directory, or an issuer", cli_is_name},
-            test_options)),
     {},
 };

@@ -194,20 +194,13 @@ static const struct cli_option create_options[] = {
     CLI_DURATION_OPTION("--for", given.life),
     {},
 };
-static const struct cli_option add_options[] = {
-    RULE_OPTIONS,
-    CLI_OPTION("--claim", given.claims),
-    CLI_OPTION("--grant", given.grants),
-    CLI_OPTION("--expires", given.life),
-    {},
-};
 
 static int run_create(const struct cli_args *args)
 {
     if (given.issuer == NULL || given.claims.n == 0) {
         return cli_fail(CLI_USAGE, "--issuer and --claim are required: they select the jobs");
     }
-    return args->spelling == CLI_NEW ? cli_setting_create(args) : cli_setting_put(args);
+    return cli_setting_create(args);
 }
 
 static const char update_usage[] =
@@ -364,32 +357,30 @@ static int run_test(const struct cli_args *args)
     CLI_ACTION(run, ONE_RULE, options, .changes = true, .setting = &trust_setting)
 
 const struct cli_command cli_trust_commands[] = {
-    {"trust list", CLI_KEPT, "list trust rules",
+    {"trust list", "list trust rules",
      "Usage: caisson trust list\n"
      "\n"
      "Example:\n"
      "  caisson trust list\n",
      CLI_ACTION(run_list)},
-    {"trust show", CLI_NEW, "show the claims and permissions of a trust rule",
+    {"trust show", "show the claims and permissions of a trust rule",
      "Usage: caisson trust show NAME\n"
      "\n"
      "Example:\n"
      "  caisson trust show web-ci\n",
      CLI_SETTING_SHOW(trust_setting, ONE_RULE)},
-    {"trust create", CLI_NEW, "let jobs log in with their own tokens", create_usage,
+    {"trust create", "let jobs log in with their own tokens", create_usage,
      CHANGE(run_create, create_options)},
-    {"trust update", CLI_NEW, "change the claims or permissions of a trust rule", update_usage,
+    {"trust update", "change the claims or permissions of a trust rule", update_usage,
      CHANGE(cli_setting_update, update_options)},
-    {"trust delete", CLI_NEW, "delete a trust rule and revoke its jobs' keys",
+    {"trust delete", "delete a trust rule and revoke its jobs' keys",
      "Usage: caisson trust delete NAME\n"
      "\n"
      "Example:\n"
      "  caisson trust delete web-ci\n",
      CHANGE(cli_setting_delete, NULL)},
-    {"trust test", CLI_KEPT, "show which rule a token or certificate matches", test_usage,
+    {"trust test", "show which rule a token or certificate matches", test_usage,
      CLI_ACTION(run_test,
                 {1, 1, "specify one file with a token or certificate, or - for standard input"})},
-    CLI_OLD_SPELLING("trust add", "trust create", "", CHANGE(run_create, add_options)),
-    CLI_OLD_SPELLING("trust remove", "trust delete", "", CHANGE(cli_setting_delete, NULL)),
     {},
 };

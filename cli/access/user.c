@@ -1,5 +1,4 @@
 #include "base/memory.h"
-#include "cli/access/losses.h"
 #include "cli/access/password.h"
 #include "cli/account_argument.h"
 #include "cli/answers.h"
@@ -98,14 +97,12 @@ static int prepare_user(struct setting_call *call)
     struct cli_change *change = &call->change;
 
     cli_path(call->path, USERS "/%s", CLI_ENCODED(call->name));
-    change->was_silent = true;
     if (call->verb != SETTING_DELETE) {
         int code = edit_apply(call, members);
 
         /* The server keeps what a request leaves out. */
         cli_add_text(change->call.body, "person", edit_unsets("person") ? "" : NULL);
         change->question = given.less.n > 0 ? change->question : NULL;
-        losses_of_lists(call);
         return code != CLI_OK
                    ? code
                    : cli_grants_edit(change->call.body, call->current, &given.more, &given.less);
@@ -145,20 +142,19 @@ static const struct cli_setting user_setting = {"user",
 
 /* --- a password alone ------------------------------------------------------------------------- */
 
-/* This route is open to the user, too. failure: the exit code if there is no password. */
-static int set_password(const struct cli_args *args, int failure)
+/* This route is open to the user, too. */
+static int set_password(const struct cli_args *args)
 {
     const char *name = args->items[0];
     const struct cli_change change = {
         {"PUT", CLI_PATH(USERS "/%s/password", CLI_ENCODED(name)), json_object()},
         name,
-        CLI_TEXT_OF("Changed the password of %s.", name),
-        .was_silent = true};
+        CLI_TEXT_OF("Changed the password of %s.", name)};
     int code = add_password(args, change.call.body);
 
     if (code != CLI_OK) {
         json_decref(change.call.body);
-        return code == CLI_USAGE ? failure : code;
+        return code;
     }
     return cli_change(args, &change);
 }
@@ -187,7 +183,7 @@ static int update_password(const struct cli_args *args)
     int code;
 
     if (!needs_old_password(args)) {
-        return set_password(args, CLI_USAGE);
+        return set_password(args);
     }
     old = cli_ask("Your current password: ", true);
     if (old == NULL) {
@@ -197,7 +193,7 @@ static int update_password(const struct cli_args *args)
     client.password = old;
     client.is_same_machine = false; /* The password goes only to a server that was verified. */
     own.client = &client;
-    code = set_password(&own, CLI_USAGE);
+    code = set_password(&own);
     memory_wipe(old, strlen(old));
     free(old);
     return code;
@@ -266,11 +262,6 @@ static int run_create(const struct cli_args *args)
     return cli_account_check(args) == CLI_OK ? cli_setting_create(args) : CLI_USAGE;
 }
 
-static int run_put(const struct cli_args *args)
-{
-    return cli_account_check(args) == CLI_OK ? cli_setting_put(args) : CLI_USAGE;
-}
-
 static int run_delete(const struct cli_args *args)
 {
     return cli_account_check(args) == CLI_OK ? cli_setting_delete(args) : CLI_USAGE;
@@ -285,19 +276,6 @@ static int run_update(const struct cli_args *args)
     }
     return n_password > 0 && n_password == args->n_options ? update_password(args)
                                                            : cli_setting_update(args);
-}
-
-static int run_passwd(const struct cli_args *args)
-{
-    if (cli_account_check(args) != CLI_OK) {
-        return CLI_USAGE;
-    }
-    return given.password_file != NULL
-               ? set_password(args, CLI_FAILED)
-               : cli_fail(CLI_USAGE,
-                          "--new-password-file is required; to be prompted for the password, run "
-                          "`caisson user update %s --password`",
-                          args->items[0]);
 }
 
 /* A row for each grant of the list. prefix: before its actions. */
@@ -364,23 +342,23 @@ static int run_list(const struct cli_args *args)
     CLI_ACTION(run, ONE_USER, options, .changes = true, .setting = &user_setting)
 
 const struct cli_command cli_user_commands[] = {
-    {"user list", CLI_KEPT, "list users and their permissions",
+    {"user list", "list users and their permissions",
      "Usage: caisson user list\n"
      "\n"
      "Example:\n"
      "  caisson user list\n",
      CLI_ACTION(run_list)},
-    {"user show", CLI_NEW, "show a user's groups and permissions",
+    {"user show", "show a user's groups and permissions",
      "Usage: caisson user show NAME\n"
      "\n"
      "Example:\n"
      "  caisson user show alice\n",
      CLI_ACTION(run_show, ONE_USER, .setting = &user_setting)},
-    {"user create", CLI_NEW, "create a user with a password", create_usage,
+    {"user create", "create a user with a password", create_usage,
      CHANGE(run_create, create_options)},
-    {"user update", CLI_NEW, "change a user's permissions or password", update_usage,
+    {"user update", "change a user's permissions or password", update_usage,
      CHANGE(run_update, update_options)},
-    {"user delete", CLI_NEW, "delete a user",
+    {"user delete", "delete a user",
      "Usage: caisson user delete NAME\n"
      "\n"
      "Warns if the deletion leaves a gate or pipeline change with too few approvers.\n"
@@ -391,8 +369,5 @@ const struct cli_command cli_user_commands[] = {
      "Example:\n"
      "  caisson user delete bob\n",
      CHANGE(run_delete, NULL)},
-    CLI_OLD_SPELLING("user add", "user create", "", CHANGE(run_put, create_options)),
-    CLI_OLD_SPELLING("user passwd", "user update", "", CHANGE(run_passwd, create_options)),
-    CLI_OLD_SPELLING("user remove", "user delete", "", CHANGE(run_delete, create_options)),
     {},
 };

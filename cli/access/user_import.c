@@ -222,14 +222,11 @@ static const struct cli_option options[] = {
 
 static int run_harbor(const struct cli_args *args)
 {
-    struct cli_args new_form = *args;
-
     if (given.file != NULL || given.grants.n > 0) {
         return cli_fail(CLI_USAGE, "--from imports users and permissions from Harbor, and cannot "
                                    "be combined with --htpasswd or --grant");
     }
-    new_form.spelling = CLI_NEW; /* No released script has --from, so it may ask. */
-    return harbor_import(&new_form, &given.harbor, !args->is_dry_run);
+    return harbor_import(args, &given.harbor);
 }
 
 static int run_import(const struct cli_args *args)
@@ -264,7 +261,7 @@ static int run_import(const struct cli_args *args)
 }
 
 const struct cli_command cli_user_import_commands[] = {
-    {"user import", CLI_KEPT, "import users from another registry", import_usage,
+    {"user import", "import users from another registry", import_usage,
      CLI_ACTION(run_import,
                 {0, 0, "specify a file with --htpasswd FILE, or a Harbor registry with --from URL"},
                 options, .changes = true)},

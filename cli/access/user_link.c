@@ -22,7 +22,6 @@ static const struct cli_option link_options[] = {
 static const struct cli_option unlink_options[] = {
     CLI_OPTION("--directory", given.directory),
     CLI_OPTION("--issuer", given.issuer),
-    CLI_OLD_OPTION("--id", given.id),
     {},
 };
 
@@ -80,7 +79,7 @@ static int run_unlink(const struct cli_args *args)
 }
 
 const struct cli_command cli_user_link_commands[] = {
-    {"user link", CLI_KEPT, "link a user to a directory or issuer identity",
+    {"user link", "link a user to a directory or issuer identity",
      "Usage: caisson user link NAME [OPTIONS]\n"
      "\n"
      "  --directory DIRECTORY  link to the user with the same name in this directory\n"
@@ -95,7 +94,7 @@ const struct cli_command cli_user_link_commands[] = {
      "  caisson user link alice --directory corp\n"
      "  caisson user link alice --issuer github --id 583231\n",
      CLI_ACTION(run_link, ONE_USER, link_options, .changes = true)},
-    {"user unlink", CLI_KEPT, "remove a user's link to a directory or issuer",
+    {"user unlink", "remove a user's link to a directory or issuer",
      "Usage: caisson user unlink NAME [OPTIONS]\n"
      "\n"
      "  --directory DIRECTORY  remove the link to this directory\n"

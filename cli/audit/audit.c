@@ -50,7 +50,6 @@ struct request {
     char cluster[CLUSTER_ID_DIGITS + 1]; /* The one whose numbers these are; "": not known yet. */
     struct cli_follow follow;
     size_t most; /* Entries to print; 0: all. */
-    const struct cli_column *columns;
     json_t *all; /* Gathers the entries for one document; NULL: each is printed when it comes. */
     bool has_headings;
     bool is_cut; /* The trail no longer has the beginning of what was asked for. */
@@ -246,27 +245,6 @@ static void change_cell(struct cli_table *table, const json_t *entry)
     buffer_release(&text);
 }
 
-static void add_document(struct buffer *text, const char *before, const json_t *document)
-{
-    if (json_object_size(document) > 0) {
-        buffer_append_string(text, text->size > 0 ? before : "");
-        json_write(text, document);
-    }
-}
-
-/* As JSON, and not summarised: scripts search it. */
-static void old_change_cell(struct cli_table *table, const json_t *entry)
-{
-    struct buffer text;
-
-    buffer_init(&text, CLI_REPLY_MAX);
-    add_document(&text, "", json_object_get(entry, "before"));
-    add_document(&text, " -> ", json_object_get(entry, "after"));
-    add_document(&text, " ", json_object_get(entry, "details"));
-    cli_table_cell(table, "%s", buffer_string(&text));
-    buffer_release(&text);
-}
-
 static const struct cli_column list_columns[] = {
     {"ENTRY", "number", cli_cell_number},
     {"TIME", "time", cli_cell_time},
@@ -274,16 +252,6 @@ static const struct cli_column list_columns[] = {
     {"ACTION", "action", .is_minor = true},
     {"OBJECT", "object", .is_minor = true},
     {"CHANGE", NULL, change_cell},
-    {},
-};
-
-static const struct cli_column released_columns[] = {
-    {"TIME", "time"},
-    {"BY", "actor"},
-    {"FROM", "from"},
-    {"ACTION", "action"},
-    {"OBJECT", "object"},
-    {"BEFORE -> AFTER", NULL, change_cell, .at_terminal = "CHANGE", .old_cell = old_change_cell},
     {},
 };
 
@@ -306,11 +274,11 @@ static void print_page(struct request *request, json_t *entries)
         if (request->has_headings) {
             cli_table_init(&table, COLUMNS, NULL);
         } else {
-            cli_table_open(&table, request->columns);
+            cli_table_open(&table, list_columns);
         }
         request->has_headings = true;
         for (size_t i = 0; i < json_array_size(entries); i++) {
-            cli_table_row(&table, request->columns, json_array_get(entries, i));
+            cli_table_row(&table, list_columns, json_array_get(entries, i));
         }
         cli_table_print(&table);
     }
@@ -424,7 +392,7 @@ static void print_gathered(const struct request *request)
     if (cli_wants_data()) {
         cli_print_data(document);
     } else {
-        cli_limited_log(request->columns, request->all, given.limit);
+        cli_limited_log(list_columns, request->all, given.limit);
     }
     json_decref(document);
 }
@@ -443,9 +411,7 @@ static const struct cli_option options[] = {
 
 static int run_list(const struct cli_args *args)
 {
-    bool is_new = args->spelling == CLI_NEW;
-    struct request request = {
-        .client = *args->client, .after = "0", .columns = is_new ? list_columns : released_columns};
+    struct request request = {.client = *args->client, .after = "0"};
     int code = check_actor(given.filters[ACTOR]);
 
     if (given.follows && cli_wants_yaml()) {
@@ -453,7 +419,7 @@ static int run_list(const struct cli_args *args)
             CLI_USAGE,
             "--follow supports only a table or -o json, which prints one object per line");
     }
-    if (cli_wants_yaml() || (((is_new && cli_wants_data()) || cli_is_brief()) && !given.follows)) {
+    if (cli_wants_yaml() || ((cli_wants_data() || cli_is_brief()) && !given.follows)) {
         request.all = json_array();
     }
     buffer_init(&request.path, PATH_MAX_SIZE);
@@ -487,8 +453,8 @@ static int run_list(const struct cli_args *args)
     }
     if (request.all != NULL && (code == CLI_OK || request.is_cut)) {
         print_gathered(&request);
-    } else if (code == CLI_OK && is_new && !request.has_headings) {
-        cli_table_list(request.columns, NULL);
+    } else if (code == CLI_OK && !request.has_headings) {
+        cli_table_list(list_columns, NULL);
     }
     json_decref(request.all);
     buffer_release(&request.path);
@@ -547,11 +513,8 @@ static int run_show(const struct cli_args *args)
     return code;
 }
 
-static const struct cli_action list_action = {
-    run_list, {0, 0, "this command accepts no arguments: see caisson audit list --help"}, options};
-
 const struct cli_command cli_audit_commands[] = {
-    {"audit list", CLI_NEW, "list who changed what, and when",
+    {"audit list", "list who changed what, and when",
      "Usage: caisson audit list [OPTIONS]\n"
      "\n"
      "  --since TIME     only entries since a time (2026-11-23) or a duration ago (1h)\n"
@@ -571,13 +534,14 @@ const struct cli_command cli_audit_commands[] = {
      "Examples:\n"
      "  caisson audit list --since 1h\n"
      "  caisson audit list --follow --action user.changed\n",
-     &list_action},
-    {"audit show", CLI_NEW, "show one entry of the audit trail in full",
+     CLI_ACTION(run_list,
+                {0, 0, "this command accepts no arguments: see caisson audit list --help"},
+                options)},
+    {"audit show", "show one entry of the audit trail in full",
      "Usage: caisson audit show ENTRY\n"
      "\n"
      "Example:\n"
      "  caisson audit show 42\n",
      CLI_ACTION(run_show, {1, 1, "specify one entry by its number in `caisson audit list`"})},
-    CLI_OLD_SPELLING("audit", "audit list", "", &list_action),
     {},
 };

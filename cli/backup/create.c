@@ -659,7 +659,6 @@ static int read_options(struct creation *creation)
 }
 
 static const struct cli_option options[] = {
-    CLI_OLD_OPTION("--to", given.to),
     CLI_OPTION("--keep", given.keep),
     CLI_OPTION("--rate", given.rate_text),
     CLI_OPTION("--without-bucket", given.is_without_bucket),
@@ -673,10 +672,7 @@ static int run_create(const struct cli_args *args)
     enum error error;
     int code;
 
-    if ((args->n == 0) == (given.to == NULL)) {
-        return cli_usage(args);
-    }
-    given.to = args->n > 0 ? args->items[0] : given.to;
+    given.to = args->items[0];
     code = read_options(&creation);
     if (code != CLI_OK) {
         return code;
@@ -706,7 +702,7 @@ static int run_create(const struct cli_args *args)
 }
 
 const struct cli_command cli_backup_commands[] = {
-    {"backup create", CLI_KEPT, "create an incremental backup of a running cluster", create_usage,
-     CLI_ACTION(run_create, {0, 1, "specify one backup location"}, options, .changes = true)},
+    {"backup create", "create an incremental backup of a running cluster", create_usage,
+     CLI_ACTION(run_create, {1, 1, "specify one backup location"}, options, .changes = true)},
     {},
 };

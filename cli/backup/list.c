@@ -69,7 +69,6 @@ static void cluster_cell(struct cli_table *table, const json_t *value)
     cli_table_cell(table, "%.12s", json_is_string(value) ? json_string_value(value) : "?");
 }
 
-/* Scripts get the released columns as long as all backups are complete, and of one cluster. */
 static void print_list(const json_t *list)
 {
     struct cli_column columns[CLI_COLUMNS_MAX] = {
@@ -81,15 +80,13 @@ static void print_list(const json_t *list)
         {"MISSING", "missing", cli_cell_count},
         {"AGE", "taken", cli_cell_age},
     };
-    struct bytes first = json_member_bytes(json_array_get(list, 0), "cluster");
-    bool has_bucket = false, is_shared = false;
+    bool has_bucket = false;
     struct cli_column *next = columns;
 
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *about = json_array_get(list, i);
 
         has_bucket |= json_object_get(about, ABOUT_WITHOUT_BUCKET) != NULL;
-        is_shared |= !bytes_equal(json_member_bytes(about, "cluster"), first);
     }
     while (next->heading != NULL) {
         next++;
@@ -98,12 +95,8 @@ static void print_list(const json_t *list)
         *next++ = (struct cli_column){"WITHOUT BUCKET, UNTIL", "good_until", cli_cell_time,
                                       ABOUT_WITHOUT_BUCKET, "-"};
     }
-    if (has_bucket || !cli_prints_as_released()) {
-        *next++ = (struct cli_column){"KIND", "kind"};
-    }
-    if (is_shared || !cli_prints_as_released()) {
-        *next = (struct cli_column){"CLUSTER", "cluster", cluster_cell};
-    }
+    *next++ = (struct cli_column){"KIND", "kind"};
+    *next = (struct cli_column){"CLUSTER", "cluster", cluster_cell};
     cli_table_list(columns, list);
 }
 
@@ -336,11 +329,11 @@ static const struct cli_option options[] = {CLI_OPTION("--backup", given.backup)
 #define NAME_THE_PLACE "specify the backup location"
 
 const struct cli_command cli_backups_commands[] = {
-    {"backup list", CLI_KEPT, "list the backups in a location", list_usage,
+    {"backup list", "list the backups in a location", list_usage,
      CLI_ACTION(run_list, {1, 1, NAME_THE_PLACE}, .is_standalone = true)},
-    {"backup show", CLI_NEW, "show a backup and its repositories", show_usage,
+    {"backup show", "show a backup and its repositories", show_usage,
      CLI_ACTION(run_show, {1, 1, NAME_THE_PLACE}, options, .is_standalone = true)},
-    {"backup delete", CLI_NEW, "delete a backup and the content that only it uses", delete_usage,
+    {"backup delete", "delete a backup and the content that only it uses", delete_usage,
      CLI_ACTION(run_delete, {1, 1, NAME_THE_PLACE ", and a backup with --backup NAME"}, options,
                 .is_standalone = true, .changes = true)},
     {},

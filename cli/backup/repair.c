@@ -363,7 +363,7 @@ static int run_repair(const struct cli_args *args)
 static const struct cli_option options[] = {CLI_OPTION("--content", given.content), {}};
 
 const struct cli_command cli_backup_repair_commands[] = {
-    {"backup repair", CLI_NEW, "restore lost content to a running cluster", usage,
+    {"backup repair", "restore lost content to a running cluster", usage,
      CLI_ACTION(run_repair, {1, 1, "specify the backup location"}, options, .changes = true)},
     {},
 };

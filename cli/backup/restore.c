@@ -14,12 +14,10 @@
 #include "cli/backup/backup_store.h"
 #include "cli/backup/choice.h"
 #include "cli/backup/contents.h"
-#include "cli/backup/images.h"
 #include "cli/backup/restore_installed.h"
 #include "cli/backup/restore_point.h"
 #include "cli/certificate_options.h"
 #include "cli/cli.h"
-#include "cli/client.h"
 #include "cli/events/paused.h"
 #include "cli/input.h"
 #include "cli/output.h"
@@ -28,7 +26,6 @@
 #include "cli/quantity.h"
 #include "cli/recovery/lost.h"
 #include "cli/report.h"
-#include "cli/transfer/import.h"
 #include "node/cluster/data_path.h"
 #include "node/cluster/restore.h"
 #include "store/blobs/blob_store.h"
@@ -50,12 +47,10 @@ constexpr size_t PIECE_SIZE = 1 << 20;
 constexpr uint64_t ROOM_KEPT = 256 << 20; /* Kept free for the log. */
 
 static struct {
-    struct cli_client client; /* Only for --repository. */
     struct cli_place place;
     struct cli_certificate tls;
-    const char *backup, *password_file, *ttl, *repository, *config;
+    const char *backup, *password_file, *ttl, *config;
     bool is_forced;
-    struct import_order images;
 } given;
 
 static const char *const restore_usage =
@@ -553,29 +548,6 @@ static int check_place(void)
     return cli_certificate_check(&given.tls, place->data_dir == NULL);
 }
 
-static int check_options(void)
-{
-    bool has_new_option = !cli_place_is_empty(&given.place) || given.place.address != NULL ||
-                          given.password_file != NULL || given.ttl != NULL ||
-                          given.config != NULL || given.is_forced ||
-                          given.tls.certificate != NULL || given.tls.key != NULL ||
-                          given.tls.is_plain || given.tls.names.n > 0;
-
-    if (given.repository == NULL && check_place() != CLI_OK) {
-        return CLI_USAGE;
-    }
-    if (given.repository != NULL && has_new_option) {
-        return cli_fail(CLI_USAGE, "--repository is for a running cluster, --data-dir and its "
-                                   "options for a new one: use only one of them");
-    }
-    if (given.repository == NULL &&
-        (given.images.into != NULL || given.images.is_overwriting || given.images.is_release)) {
-        return cli_fail(CLI_USAGE, "--into, --overwrite and --as-release require --repository: a "
-                                   "new cluster is always restored in full");
-    }
-    return CLI_OK;
-}
-
 static const struct cli_option options[] = {
     CLI_PLACE_OPTIONS(given.place),
     CLI_CERTIFICATE_OPTIONS(given.tls),
@@ -585,42 +557,18 @@ static const struct cli_option options[] = {
     CLI_OPTION("--backup", given.backup),
     CLI_OPTION("--admin-password-file", given.password_file),
     CLI_DURATION_OPTION("--token-ttl", given.ttl),
-    CLI_OLD_OPTION("--at", given.backup),
-    CLI_OLD_OPTION("--repository", given.repository),
-    CLI_OLD_OPTION("--into", given.images.into),
-    CLI_OLD_OPTION("--overwrite", given.images.is_overwriting),
-    CLI_OLD_OPTION("--as-release", given.images.is_release),
-    CLI_OLD_OPTION("--server", given.client.server),
-    CLI_OLD_OPTION("--user", given.client.user),
-    CLI_OLD_OPTION("--password-file", given.client.password_file),
-    CLI_OLD_OPTION("--ca-file", given.client.ca_file),
     {},
 };
-
-/* The released spelling of `caisson image import --from-backup`. */
-static int run_images(const struct cli_args *args)
-{
-    struct cli_args with_client = *args;
-    int code = cli_client_ready(&given.client);
-
-    with_client.client = &given.client;
-    given.images.from.location = args->items[0];
-    given.images.only = (struct cli_list){{given.repository}, 1};
-    return code == CLI_OK ? backup_import(&with_client, &given.images, given.backup) : code;
-}
 
 static int run_restore(const struct cli_args *args)
 {
     struct backup_restoring restoring = {.store = NULL};
     struct reason why = {""};
-    int code = check_options();
+    int code = check_place();
     enum error error;
 
     if (code != CLI_OK) {
         return code;
-    }
-    if (given.repository != NULL) {
-        return run_images(args);
     }
     (void)signal(SIGPIPE, SIG_IGN);
     error = backup_restoring_open(&restoring, args->items[0], given.backup, &why);
@@ -634,7 +582,7 @@ static int run_restore(const struct cli_args *args)
 }
 
 const struct cli_command cli_restore_commands[] = {
-    {"backup restore", CLI_KEPT, "create a new cluster from a backup", restore_usage,
+    {"backup restore", "create a new cluster from a backup", restore_usage,
      CLI_ACTION(run_restore, {1, 1, "specify the backup location"}, options, .is_standalone = true,
                 .changes = true)},
     {},

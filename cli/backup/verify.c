@@ -220,7 +220,6 @@ static int report(const struct verification *verification, bool is_json)
 
 static const struct cli_option options[] = {
     CLI_OPTION("--backup", given.backup),
-    CLI_OLD_OPTION("--at", given.backup),
     {},
 };
 
@@ -249,7 +248,7 @@ static int run_verify(const struct cli_args *args)
 }
 
 const struct cli_command cli_verify_commands[] = {
-    {"backup verify", CLI_KEPT, "read a backup and verify every digest", verify_usage,
+    {"backup verify", "read a backup and verify every digest", verify_usage,
      CLI_ACTION(run_verify, {1, 1, "specify the backup location"}, options, .is_standalone = true)},
     {},
 };

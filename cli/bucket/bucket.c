@@ -283,9 +283,9 @@ static const struct cli_option update_options[] = {
 static const struct cli_option delete_options[] = {CLI_OPTION("--force", given.force), {}};
 
 const struct cli_command cli_bucket_commands[] = {
-    {"bucket show", CLI_NEW, "show the bucket's settings and usage",
+    {"bucket show", "show the bucket's settings and usage",
      "Usage: caisson bucket show\n\nExample:\n  caisson bucket show\n", CLI_ACTION(run_show)},
-    {"bucket create", CLI_NEW, "add an S3-compatible bucket to the cluster",
+    {"bucket create", "add an S3-compatible bucket to the cluster",
      "Usage: caisson bucket create s3://NAME/PREFIX --endpoint URL --region REGION\n"
      "\n" OPTIONS_HELP
      "  --force                          skip the bucket test; if another cluster owns\n"
@@ -299,7 +299,7 @@ const struct cli_command cli_bucket_commands[] = {
      "  caisson bucket create s3://images/prod --region eu-central-1 \\\n"
      "    --endpoint https://s3.example.com\n",
      CLI_SETTING(create, created, ONE_URL, create_options)},
-    {"bucket update", CLI_NEW, "change the bucket's settings, or move to a copy",
+    {"bucket update", "change the bucket's settings, or move to a copy",
      "Usage: caisson bucket update [OPTIONS]\n"
      "\n"
      "  --url s3://NAME/PREFIX           another bucket or prefix\n" OPTIONS_HELP
@@ -316,7 +316,7 @@ const struct cli_command cli_bucket_commands[] = {
      "Example:\n"
      "  caisson bucket update --keep-deleted 30d\n",
      CLI_SETTING(update, updated, {}, update_options)},
-    {"bucket delete", CLI_NEW, "stop using the bucket without deleting its objects",
+    {"bucket delete", "stop using the bucket without deleting its objects",
      "Usage: caisson bucket delete [--force]\n"
      "\n"
      "  --force   continue even if content depends on the bucket; content that is not\n"

@@ -180,7 +180,7 @@ static int run_test(const struct cli_args *args)
 }
 
 const struct cli_command cli_bucket_test_commands[] = {
-    {"bucket test", CLI_NEW, "test access to the bucket from every node",
+    {"bucket test", "test access to the bucket from every node",
      "Usage: caisson bucket test\n"
      "\n"
      "Tests access to the bucket. Each node writes about 67 MiB in single and\n"

@@ -269,7 +269,7 @@ static const struct cli_option prune_options[] = {
     "verification did not finish.\n"
 
 const struct cli_command cli_bucket_verify_commands[] = {
-    {"bucket verify", CLI_NEW, "check the bucket for missing or damaged objects",
+    {"bucket verify", "check the bucket for missing or damaged objects",
      "Usage: caisson bucket verify [--content]\n"
      "\n"
      "  --content   also read every object, and check its digest\n"
@@ -281,7 +281,7 @@ const struct cli_command cli_bucket_verify_commands[] = {
      "\n" EXIT_CODES "\n"
      "Example:\n  caisson bucket verify --content\n",
      CLI_ACTION(run_verify, .options = verify_options)},
-    {"bucket prune", CLI_NEW, "delete orphaned objects from the bucket",
+    {"bucket prune", "delete orphaned objects from the bucket",
      "Usage: caisson bucket prune [--other-clusters]\n"
      "\n"
      "  --other-clusters   also delete objects that another cluster wrote, which that\n"
@@ -293,7 +293,7 @@ const struct cli_command cli_bucket_verify_commands[] = {
      "\n" EXIT_CODES "\n"
      "Example:\n  caisson bucket prune --dry-run\n",
      CLI_ACTION(run_prune, .options = prune_options, .changes = true)},
-    {"bucket take-over", CLI_NEW, "make this cluster the owner of the bucket",
+    {"bucket take-over", "make this cluster the owner of the bucket",
      "Usage: caisson bucket take-over\n"
      "\n"
      "A restored or recovered cluster only reads the bucket. This command rewrites\n"

@@ -115,27 +115,14 @@ static int run_forget(const struct cli_args *args)
                           "version 0.9 or later on all nodes.");
 }
 
-static int run_cluster_ca(const struct cli_args *args)
-{
-    if (strcmp(args->items[0], "replace") == 0 && !given.is_forced) {
-        return run_rotate(args);
-    }
-    return strcmp(args->items[0], "forget") == 0 ? run_forget(args) : cli_usage(args);
-}
-
 static const struct cli_option force_options[] = {CLI_OPTION("--force", given.is_forced), {}};
 
 const struct cli_command cli_ca_commands[] = {
-    {"ca show", CLI_NEW, "show the trusted CAs and the nodes that use them", show_usage,
+    {"ca show", "show the trusted CAs and the nodes that use them", show_usage,
      CLI_ACTION(run_show)},
-    {"ca rotate", CLI_NEW, "replace the CA and the keys for logins and secrets", rotate_usage,
+    {"ca rotate", "replace the CA and the keys for logins and secrets", rotate_usage,
      CLI_ACTION(run_rotate, .changes = true)},
-    {"ca forget", CLI_NEW, "stop trusting the previous CAs and keys", forget_usage,
+    {"ca forget", "stop trusting the previous CAs and keys", forget_usage,
      CLI_ACTION(run_forget, .options = force_options, .changes = true)},
-    CLI_OLD_SPELLING("cluster ca", "ca rotate",
-                     "Its argument \"forget\" is now `caisson ca forget`.\n",
-                     CLI_ACTION(run_cluster_ca,
-                                {1, 1, "use `caisson ca rotate` or `caisson ca forget [--force]`"},
-                                force_options, .changes = true)),
     {},
 };

@@ -49,7 +49,7 @@ static const struct cli_option options[] = {
 };
 
 const struct cli_command cli_check_unused_commands[] = {
-    {"cluster check-unused", CLI_NEW, "check that the installed registry was never used", usage,
+    {"cluster check-unused", "check that the installed registry was never used", usage,
      CLI_ACTION(run, CLI_NONE("cluster check-unused"), options, .is_standalone = true,
                 .has_no_results = true, .is_hidden = true)},
     {},

@@ -379,17 +379,10 @@ static int run_init(const struct cli_args *args)
     return code;
 }
 
-static const struct cli_action move_action = {run_move, .options = move_options,
-                                              .is_standalone = true, .changes = true};
-
 const struct cli_command cli_cluster_init_commands[] = {
-    {"cluster init", CLI_KEPT, "create a cluster from a new or an installed node", init_usage,
+    {"cluster init", "create a cluster from a new or an installed node", init_usage,
      CLI_ACTION(run_init, .options = init_options, .is_standalone = true, .changes = true)},
-    {"node move", CLI_NEW, "change the address of this machine's node", move_usage, &move_action},
-    CLI_OLD_SPELLING(
-        "cluster move", "node move",
-        "This command does not contact a server, so --server, --user, --password-file and\n"
-        "--ca-file do not apply.\n",
-        &move_action),
+    {"node move", "change the address of this machine's node", move_usage,
+     CLI_ACTION(run_move, .options = move_options, .is_standalone = true, .changes = true)},
     {},
 };

@@ -43,7 +43,7 @@ static struct {
     struct cli_labels labels;
     struct cli_certificate tls;
     struct cli_list peers;
-    const char *token, *token_file, *secret_file, *timeout;
+    const char *token_file, *secret_file, *timeout;
     const char *config_file; /* For the installed node. */
     bool is_witness, keeps_content, is_forced;
 } given;
@@ -144,11 +144,6 @@ static enum error check_request(struct join_request *request, struct config *pee
     struct label_change labels = {.votes = VOTES_KEEP};
     enum error error;
 
-    if (given.token != NULL) {
-        return fail(why, ERROR_INVALID,
-                    "--token is not accepted, because other users can see a command's arguments: "
-                    "omit it and enter the token, or use standard input or --token-file FILE");
-    }
     if (given.token_file != NULL && given.secret_file != NULL) {
         return fail(why, ERROR_INVALID, "specify only one of --token-file and --secret-file");
     }
@@ -477,7 +472,6 @@ static const struct cli_option options[] = {
     CLI_CERTIFICATE_OPTIONS(given.tls),
     CLI_LABEL_OPTIONS(given.labels),
     CLI_OPTION("--site", given.labels.site),
-    CLI_OLD_OPTION("--token", given.token),
     CLI_OPTION("--token-file", given.token_file),
     CLI_OPTION("--secret-file", given.secret_file),
     CLI_OPTION("--peer", given.peers),
@@ -527,7 +521,7 @@ static int run_join(const struct cli_args *args)
 }
 
 const struct cli_command cli_cluster_join_commands[] = {
-    {"cluster join", CLI_KEPT, "join this machine to a cluster", join_usage,
+    {"cluster join", "join this machine to a cluster", join_usage,
      CLI_ACTION(run_join, .options = options, .is_standalone = true, .changes = true)},
     {},
 };

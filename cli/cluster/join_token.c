@@ -189,11 +189,6 @@ static bool is_id(const char *text)
     return cli_is_plain(text, "", 12) && text[strspn(text, "0123456789abcdef")] == '\0';
 }
 
-static bool is_create(const char *word)
-{
-    return strcmp(word, "create") == 0;
-}
-
 #define ONE_TOKEN {1, 1, "specify one token ID: see `caisson join-token list`", is_id}
 
 static const struct cli_option create_options[] = {
@@ -203,22 +198,12 @@ static const struct cli_option create_options[] = {
     {},
 };
 
-static const struct cli_option old_options[] = {
-    CLI_OPTION("--ttl", given.life),
-    CLI_OPTION("--uses", given.uses),
-    {},
-};
-
 const struct cli_command cli_join_token_commands[] = {
-    {"join-token list", CLI_NEW, "list the valid join tokens", list_usage, CLI_ACTION(run_list)},
-    {"join-token show", CLI_NEW, "show when a token expires", show_usage,
-     CLI_ACTION(run_show, ONE_TOKEN)},
-    {"join-token create", CLI_NEW, "create a token that lets a node join", create_usage,
+    {"join-token list", "list the valid join tokens", list_usage, CLI_ACTION(run_list)},
+    {"join-token show", "show when a token expires", show_usage, CLI_ACTION(run_show, ONE_TOKEN)},
+    {"join-token create", "create a token that lets a node join", create_usage,
      CLI_ACTION(run_create, .options = create_options, .changes = true)},
-    {"join-token delete", CLI_NEW, "revoke a token", delete_usage,
+    {"join-token delete", "revoke a token", delete_usage,
      CLI_ACTION(run_delete, ONE_TOKEN, .changes = true)},
-    CLI_OLD_SPELLING("cluster token", "join-token create", "",
-                     CLI_ACTION(run_create, {1, 1, "use `caisson join-token create`", is_create},
-                                old_options, .changes = true)),
     {},
 };

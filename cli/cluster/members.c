@@ -36,18 +36,6 @@ static void clients_cell(struct cli_table *table, const json_t *member)
     cli_table_cell(table, "%s", cli_text_or(member, "url", cli_text_or(member, "address", "-")));
 }
 
-/* One word: "67.9G". */
-static void old_size_cell(struct cli_table *table, const json_t *bytes)
-{
-    const char *unit = "BKMGTP";
-    double size = (double)json_integer_value(bytes);
-
-    for (; size >= 1000 && unit[1] != '\0'; unit++) {
-        size /= 1024;
-    }
-    cli_table_cell(table, "%.*f%c", *unit == 'B' ? 0 : 1, size, *unit);
-}
-
 const struct cli_column cli_member_brief_columns[] = {
     {"NAME", "name", .absent = "-"},
     {"ROLE", .cell = role_cell},
@@ -66,7 +54,7 @@ const struct cli_column cli_member_columns[] = {
     {"TERM", "term", cli_cell_number, .absent = "-", .is_minor = true},
     {"COMMIT", "commit_index", cli_cell_number, .absent = "-", .is_minor = true},
     {"APPLIED", "applied_index", cli_cell_number, .absent = "-"},
-    {"FREE", "free_bytes", cli_cell_size, .absent = "-", .old_cell = old_size_cell},
+    {"FREE", "free_bytes", cli_cell_size, .absent = "-"},
     {"VERSION", "version", .absent = "-"},
     {"BUILD", "build", .absent = "-", .is_minor = true},
     {"CLIENTS", .cell = clients_cell, .is_minor = true},
@@ -91,8 +79,8 @@ const struct cli_column cli_member_report_columns[] = {
     {"NAME", "name", .absent = "-"},
     {"ROUND TRIP", "round_trip_us", trip_cell},
     {"CLOCK", "clock_skew_ms", skew_cell, .absent = "-"},
-    {"LOG", "log_bytes", cli_cell_size, .absent = "-", .old_cell = old_size_cell},
-    {"SNAPSHOT", "snapshot_bytes", cli_cell_size, .absent = "-", .old_cell = old_size_cell},
+    {"LOG", "log_bytes", cli_cell_size, .absent = "-"},
+    {"SNAPSHOT", "snapshot_bytes", cli_cell_size, .absent = "-"},
     {},
 };
 

@@ -313,22 +313,14 @@ static int run_delete(const struct cli_args *args)
     return code;
 }
 
-static int run_remove(const struct cli_args *args)
-{
-    return delete_node(args, args->items[0], args->items[0]);
-}
-
 static const struct cli_option delete_options[] = {CLI_OPTION("--force", given.is_forced), {}};
-static const struct cli_option remove_options[] = {CLI_OPTION("--lose-data", given.is_forced), {}};
 
 const struct cli_command cli_node_commands[] = {
-    {"node list", CLI_NEW, "list the nodes of the cluster", list_usage, CLI_ACTION(run_list)},
-    {"node show", CLI_NEW, "show one node", show_usage, CLI_ACTION(run_show, ONE_NODE)},
-    {"node update", CLI_NEW, "change the zone, weight or vote of a node", update_usage,
+    {"node list", "list the nodes of the cluster", list_usage, CLI_ACTION(run_list)},
+    {"node show", "show one node", show_usage, CLI_ACTION(run_show, ONE_NODE)},
+    {"node update", "change the zone, weight or vote of a node", update_usage,
      CLI_ACTION(run_update, ONE_NODE, update_options, .changes = true)},
-    {"node delete", CLI_NEW, "remove a node from the cluster", delete_usage,
+    {"node delete", "remove a node from the cluster", delete_usage,
      CLI_ACTION(run_delete, ONE_NODE, delete_options, .changes = true)},
-    CLI_OLD_SPELLING("cluster remove", "node delete", "",
-                     CLI_ACTION(run_remove, ONE_NODE, remove_options, .changes = true)),
     {},
 };

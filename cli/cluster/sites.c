@@ -268,7 +268,7 @@ static const struct cli_option switch_options[] = {CLI_DURATION_OPTION("--max-la
                                                    {}};
 
 const struct cli_command cli_site_commands[] = {
-    {"site list", CLI_NEW, "list the sites, with the lag of the standby site",
+    {"site list", "list the sites, with the lag of the standby site",
      "Usage: caisson site list\n"
      "\n"
      "The lag is the age of the oldest acknowledged change or blob that the standby\n"
@@ -276,7 +276,7 @@ const struct cli_command cli_site_commands[] = {
      "\n"
      "Example:\n  caisson site list\n",
      CLI_ACTION(run_list)},
-    {"site show", CLI_NEW, "show one site, and the changes that a take-over has lost",
+    {"site show", "show one site, and the changes that a take-over has lost",
      "Usage: caisson site show NAME\n"
      "\n"
      "After a take-over, an administrator also sees the changes and images that only\n"
@@ -284,7 +284,7 @@ const struct cli_command cli_site_commands[] = {
      "\n"
      "Example:\n  caisson site show dr\n",
      CLI_SETTING_SHOW(shown_site, ONE_SITE)},
-    {"site create", CLI_NEW, "add a standby site",
+    {"site create", "add a standby site",
      "Usage: caisson site create NAME [OPTIONS]\n"
      "\n"
      "  --standby             the role of the site, which is the default\n" OPTIONS_HELP "\n"
@@ -293,16 +293,16 @@ const struct cli_command cli_site_commands[] = {
      "\n"
      "Example:\n  caisson site create dr --standby --stale-for 24h\n",
      CLI_SETTING(create, site_setting, ONE_SITE, create_options)},
-    {"site update", CLI_NEW, "change the settings of a site",
+    {"site update", "change the settings of a site",
      "Usage: caisson site update NAME [OPTIONS]\n"
      "\n" OPTIONS_HELP "  --unset OPTION        go back to the default of copies or stale-for\n"
      "\n"
      "Example:\n  caisson site update dr --copies 2\n",
      CLI_SETTING(update, site_setting, ONE_SITE, update_options)},
-    {"site delete", CLI_NEW, "delete a standby site that has no nodes",
+    {"site delete", "delete a standby site that has no nodes",
      "Usage: caisson site delete NAME\n\nExample:\n  caisson site delete dr\n",
      CLI_SETTING(delete, site_setting, ONE_SITE)},
-    {"site switch-over", CLI_NEW, "make the standby site the active one, without loss",
+    {"site switch-over", "make the standby site the active one, without loss",
      "Usage: caisson site switch-over NAME [OPTIONS]\n"
      "\n"
      "  --max-lag DURATION  refuse if the site is further behind (default 10s)\n"
@@ -318,7 +318,7 @@ const struct cli_command cli_site_commands[] = {
      "\n"
      "Example:\n  caisson site switch-over dr\n",
      CLI_ACTION(run_switch_over, ONE_SITE, switch_options, .changes = true)},
-    {"site forget", CLI_NEW, "end the warning about a node of the old cluster",
+    {"site forget", "end the warning about a node of the old cluster",
      "Usage: caisson site forget NODE\n"
      "\n"
      "After a take-over, `caisson status` warns of each old node that is not yet\n"

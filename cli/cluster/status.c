@@ -298,7 +298,7 @@ static void print_problems(const json_t *cluster, const char *last)
     }
 }
 
-static void print_status(const struct cli_args *args, const json_t *cluster)
+static void print_status(const struct cli_args *args, const json_t *cluster, bool is_brief)
 {
     json_t *health = json_object_get(cluster, "can_lose_a_node");
     const char *why = json_member_string(health, "why");
@@ -308,7 +308,7 @@ static void print_status(const struct cli_args *args, const json_t *cluster)
     size_t i;
 
     print_sentence(args->client, cluster);
-    if (args->spelling == CLI_NEW) {
+    if (is_brief) {
         cli_member_table(cli_member_brief_columns, json_object_get(cluster, "members"));
     } else {
         print_details(cluster);
@@ -380,7 +380,7 @@ static bool is_healthy(const json_t *cluster)
     return is_good;
 }
 
-static int judge_status(const json_t *cluster, enum cli_spelling spelling)
+static int judge_status(const json_t *cluster, bool accepts_one_node)
 {
     if (cluster_is_joining(cluster)) {
         return json_member_string(cluster, "leader") == NULL ? CLI_NO_QUORUM : CLI_FAILED;
@@ -391,12 +391,12 @@ static int judge_status(const json_t *cluster, enum cli_spelling spelling)
     if (json_member_string(cluster, "leader") == NULL) {
         return CLI_NO_QUORUM;
     }
-    return spelling == CLI_NEW && cluster_count_active(cluster) == 1 && is_healthy(cluster)
+    return accepts_one_node && cluster_count_active(cluster) == 1 && is_healthy(cluster)
                ? CLI_OK
                : CLI_FAILED;
 }
 
-static int run_status(const struct cli_args *args)
+static int show_status(const struct cli_args *args, bool is_brief)
 {
     const struct cli_call call = {.method = "GET", .path = "/api/v1/cluster"};
     struct cli_reply reply;
@@ -412,18 +412,28 @@ static int run_status(const struct cli_args *args)
     } else if (code == CLI_OK && cluster_is_joining(reply.body)) {
         print_joining(reply.body);
     } else if (code == CLI_OK) {
-        print_status(args, reply.body);
+        print_status(args, reply.body, is_brief);
     }
-    code = code == CLI_OK ? judge_status(reply.body, args->spelling) : code;
+    code = code == CLI_OK ? judge_status(reply.body, is_brief) : code;
     cli_reply_release(&reply);
     return code;
 }
 
-static const struct cli_action status = {run_status};
+/* `status` asks whether all is well, which a single node can be. */
+static int run_status(const struct cli_args *args)
+{
+    return show_status(args, true);
+}
+
+/* `cluster status` asks whether a node can be taken down, which a single node cannot. */
+static int run_cluster_status(const struct cli_args *args)
+{
+    return show_status(args, false);
+}
 
 const struct cli_command cli_status_commands[] = {
-    {"status", CLI_NEW, "show the health of the cluster", short_usage, &status},
-    {"cluster status", CLI_KEPT, "show the nodes and whether one can be taken down", long_usage,
-     &status},
+    {"status", "show the health of the cluster", short_usage, CLI_ACTION(run_status)},
+    {"cluster status", "show the nodes and whether one can be taken down", long_usage,
+     CLI_ACTION(run_cluster_status)},
     {},
 };

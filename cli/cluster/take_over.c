@@ -444,7 +444,7 @@ static const struct cli_option options[] = {
     CLI_OPTION("--force", given.is_forced), CLI_DURATION_OPTION("--timeout", given.timeout), {}};
 
 const struct cli_command cli_take_over_commands[] = {
-    {"site take-over", CLI_NEW, "make a standby site the cluster after a disaster",
+    {"site take-over", "make a standby site the cluster after a disaster",
      "Usage: caisson site take-over NAME [OPTIONS]\n"
      "\n"
      "  --force             go on although nodes of the site do not respond, or a node\n"

@@ -30,7 +30,7 @@ static int take_paths(const struct cli_args *args)
     if (args->n == 1) {
         given.choice.paths = (struct cli_list){{args->items[0]}, 1};
     }
-    given.choice.is_strict = args->spelling == CLI_NEW;
+    given.choice.is_strict = true;
     return CLI_OK;
 }
 
@@ -91,14 +91,6 @@ static const struct cli_option apply_options[] = {
     {},
 };
 
-static const struct cli_option released_options[] = {
-    FILE_OPTIONS,
-    CLI_OPTION("--prune", given.choice.prunes),
-    CLI_OLD_OPTION("--files", given.choice.paths),
-    CLI_OLD_OPTION("--only", given.choice.only),
-    {},
-};
-
 static int run_apply(const struct cli_args *args)
 {
     int code = take_paths(args);
@@ -139,9 +131,7 @@ static const char *const export_usage =
     "\n"
     "Prints all cluster settings as YAML that `caisson apply` reads. You can keep the\n"
     "output in Git, or use it to set up another cluster. Passwords and secret keys\n"
-    "are not included, and URLs of webhooks and gates end after the host. For older\n"
-    "scripts, `config export DIR` (without --to) writes the list format of earlier\n"
-    "versions, unless --to has written to DIR before.\n"
+    "are not included, and URLs of webhooks and gates end after the host.\n"
     "\n"
     "Example:\n"
     "  caisson config export --to settings\n";
@@ -149,7 +139,6 @@ static const char *const export_usage =
 static const struct cli_option export_options[] = {
     CLI_OPTION("--to", given.folder),
     CLI_OPTION("--kind", given.choice.kinds),
-    CLI_OLD_OPTION("--only", given.choice.only),
     {},
 };
 
@@ -198,9 +187,6 @@ static int export_settings(const json_t *settings, const char *folder)
 {
     int code = config_choice_check(&given.choice, settings);
 
-    if (code == CLI_OK && folder != NULL && given.folder == NULL && !config_has_documents(folder)) {
-        return config_export_lists(folder, settings, &given.choice);
-    }
     code = code != CLI_OK ? code : check_known(settings);
     if (code != CLI_OK) {
         return code;
@@ -212,10 +198,9 @@ static int export_settings(const json_t *settings, const char *folder)
 static int run_export(const struct cli_args *args)
 {
     const struct cli_call call = {.method = "GET", .path = "/api/v1/config"};
-    const char *folder = args->n == 1 ? args->items[0] : given.folder;
+    const char *folder = given.folder;
     json_t *answer = NULL;
-    int code = args->n == 1 && given.folder != NULL ? cli_usage(args)
-                                                    : cli_fetch(args->client, &call, &answer);
+    int code = cli_fetch(args->client, &call, &answer);
 
     code = code != CLI_OK ? code : export_settings(json_object_get(answer, "settings"), folder);
     json_decref(answer);
@@ -310,17 +295,15 @@ static int run_schema(const struct cli_args *)
 }
 
 const struct cli_command cli_config_commands[] = {
-    {"apply", CLI_NEW, "apply settings from YAML files", apply_usage,
+    {"apply", "apply settings from YAML files", apply_usage,
      CLI_ACTION(run_apply, FILES, apply_options, .changes = true)},
-    {"config export", CLI_KEPT, "export the cluster's settings as YAML", export_usage,
-     CLI_ACTION(run_export, {0, 1, "specify one folder with --to DIR"}, export_options)},
-    {"config diff", CLI_KEPT, "show differences between the cluster and files", diff_usage,
-     CLI_ACTION(run_diff, FILES, released_options)},
-    {"config lint", CLI_NEW, "validate settings files without a server", lint_usage,
+    {"config export", "export the cluster's settings as YAML", export_usage,
+     CLI_ACTION(run_export, .options = export_options)},
+    {"config diff", "show differences between the cluster and files", diff_usage,
+     CLI_ACTION(run_diff, FILES, apply_options)},
+    {"config lint", "validate settings files without a server", lint_usage,
      CLI_ACTION(run_lint, FILES, lint_options, .is_standalone = true)},
-    {"config schema", CLI_NEW, "print the JSON Schema of settings files", schema_usage,
+    {"config schema", "print the JSON Schema of settings files", schema_usage,
      CLI_ACTION(run_schema, CLI_NONE("config schema"), .is_standalone = true)},
-    CLI_OLD_SPELLING("config apply", "apply", "",
-                     CLI_ACTION(run_apply, FILES, released_options, .changes = true)),
     {},
 };

@@ -15,7 +15,7 @@
 #define PATH "/api/v1/read-only"
 
 static struct {
-    const char *glob, *reason;
+    const char *reason;
 } given;
 
 /* --- showing ---------------------------------------------------------------------------------- */
@@ -25,14 +25,6 @@ static const struct cli_column columns[] = {
     {"SINCE", "since", cli_cell_time},
     {"BY", "by", .blank = "-"},
     {"REASON", "text", .blank = "-"},
-    {},
-};
-
-static const struct cli_column released_columns[] = {
-    {"REPOSITORIES", "repositories", .blank = "-"},
-    {"SINCE", "since", cli_cell_time},
-    {"BY", "by", .blank = "-"},
-    {"TEXT", "text", .blank = "-"},
     {},
 };
 
@@ -48,7 +40,7 @@ static void print_all(const json_t *answer)
     if (json_array_size(list) == 0 && !cli_is_quiet()) {
         cli_line("nothing is read-only");
     } else {
-        cli_table_list(cli_prints_as_released() ? released_columns : columns, list);
+        cli_table_list(columns, list);
     }
 }
 
@@ -79,57 +71,23 @@ static const struct cli_setting read_only = {
     "read-only",          PATH, "read_only", "repositories", .prepare = prepare, .print = print_one,
     .is_in_no_file = true};
 
-static void print_rest(const json_t *answer)
-{
-    if (json_array_size(json_object_get(answer, "read_only")) > 0) {
-        cli_line("Still read-only:");
-        print_all(answer);
-    }
-}
-
-/* Each pattern is switched on and off separately, so others may remain. */
-static int switch_off(const struct cli_args *args, const char *glob)
-{
-    int code = cli_setting_change(args, SETTING_DELETE, glob, NULL);
-
-    return code != CLI_OK || cli_wants_data() || cli_is_quiet() || args->is_dry_run
-               ? code
-               : cli_get(args->client, PATH, print_rest);
-}
-
 static int run_delete(const struct cli_args *args)
 {
     return switch_off(args, args->items[0]);
-}
-
-static int run_switch(const struct cli_args *args)
-{
-    const char *glob = given.glob != NULL ? given.glob : "**";
-
-    if (args->n == 0) {
-        return given.glob == NULL && given.reason == NULL ? run_list(args) : cli_usage(args);
-    }
-    if (strcmp(args->items[0], "off") == 0 && given.reason == NULL) {
-        return switch_off(args, glob);
-    }
-    return strcmp(args->items[0], "on") == 0 ? cli_setting_change(args, SETTING_PUT, glob, NULL)
-                                             : cli_usage(args);
 }
 
 #define ONE_PATTERN {1, 1, "specify one repository pattern, such as 'dev/**', or '**' for all"}
 #define REASON_HELP "  --reason TEXT   the error message for clients\n"
 
 static const struct cli_option options[] = {CLI_OPTION("--reason", given.reason), {}};
-static const struct cli_option switch_options[] = {
-    CLI_OPTION("--repositories", given.glob), CLI_OPTION("--text", given.reason), {}};
 
 const struct cli_command cli_read_only_commands[] = {
-    {"read-only list", CLI_NEW, "list the repositories that are read-only",
+    {"read-only list", "list the repositories that are read-only",
      "Usage: caisson read-only list\n\nExample:\n  caisson read-only list\n", CLI_ACTION(run_list)},
-    {"read-only show", CLI_NEW, "show why and since when repositories are read-only",
+    {"read-only show", "show why and since when repositories are read-only",
      "Usage: caisson read-only show PATTERN\n\nExample:\n  caisson read-only show '**'\n",
      CLI_SETTING_SHOW(read_only, ONE_PATTERN)},
-    {"read-only create", CLI_NEW, "make repositories read-only",
+    {"read-only create", "make repositories read-only",
      "Usage: caisson read-only create PATTERN [OPTIONS]\n"
      "\n" REASON_HELP "\n"
      "Use this during a migration. Pulls still work, but pushes, deletions and\n"
@@ -138,16 +96,13 @@ const struct cli_command cli_read_only_commands[] = {
      "\n"
      "Example:\n  caisson read-only create '**' --reason 'We are moving, back at 9'\n",
      CLI_SETTING(create, read_only, ONE_PATTERN, options)},
-    {"read-only update", CLI_NEW, "change the error message for clients",
+    {"read-only update", "change the error message for clients",
      "Usage: caisson read-only update PATTERN --reason TEXT\n"
      "\n" REASON_HELP "\n"
      "Example:\n  caisson read-only update '**' --reason 'We are moving, back at 10'\n",
      CLI_SETTING(update, read_only, ONE_PATTERN, options)},
-    {"read-only delete", CLI_NEW, "make repositories writable again",
+    {"read-only delete", "make repositories writable again",
      "Usage: caisson read-only delete PATTERN\n\nExample:\n  caisson read-only delete '**'\n",
      CLI_ACTION(run_delete, ONE_PATTERN, .changes = true, .setting = &read_only)},
-    CLI_OLD_SPELLING("settings read-only", "read-only create", "",
-                     CLI_ACTION(run_switch, {0, 1, "specify on (optionally with --text) or off"},
-                                switch_options, .changes = true, .setting = &read_only)),
     {},
 };

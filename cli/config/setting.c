@@ -37,9 +37,8 @@ static json_t *pick(const struct cli_setting *setting, const json_t *answer, con
     return NULL;
 }
 
-/* *out NULL: there is none. is_needed false: the same if the caller may not read it. */
-static int find(const struct cli_args *args, const char *name, bool is_needed, json_t **out,
-                uint64_t *seen)
+/* *out NULL: there is none. */
+static int find(const struct cli_args *args, const char *name, json_t **out, uint64_t *seen)
 {
     const struct cli_setting *setting = args->setting;
     const struct cli_call call = {
@@ -53,13 +52,12 @@ static int find(const struct cli_args *args, const char *name, bool is_needed, j
         return setting->find(args->client, name, out, seen);
     }
     code = cli_request(args->client, &call, &reply);
-    if (code == CLI_OK && (reply.status != 404 || setting->list != NULL) &&
-        (reply.status != 403 || is_needed)) {
+    if (code == CLI_OK && (reply.status != 404 || setting->list != NULL)) {
         code = cli_reply_check(&reply);
         if (code == CLI_OK) {
             *out =
                 json_incref(setting->list != NULL ? pick(setting, reply.body, name) : reply.body);
-            code = *out == NULL && is_needed ? cli_filtered_list_check(reply.body) : CLI_OK;
+            code = *out == NULL ? cli_filtered_list_check(reply.body) : CLI_OK;
         }
     }
     *seen = reply.index;
@@ -78,7 +76,7 @@ int cli_setting_show(const struct cli_args *args)
     const char *name = name_of(args);
     json_t *object;
     uint64_t seen;
-    int code = find(args, name, true, &object, &seen);
+    int code = find(args, name, &object, &seen);
 
     if (code != CLI_OK) {
         return code;
@@ -101,14 +99,10 @@ int cli_setting_show(const struct cli_args *args)
 
 /* --- changing --------------------------------------------------------------------------------- */
 
-/* Released spellings leave it to the server what a missing or existing name means. */
 static int check_existence(const struct setting_call *call)
 {
     const struct cli_setting *setting = call->args->setting;
 
-    if (call->args->spelling != CLI_NEW || call->verb == SETTING_PUT) {
-        return CLI_OK;
-    }
     if (call->verb != SETTING_CREATE) {
         return call->current != NULL ? CLI_OK : not_found(setting, call->name);
     }
@@ -131,7 +125,7 @@ static int send_change(struct setting_call *call, const json_t *body, uint64_t s
         .call = {.method = deletes ? "DELETE" : "PUT",
                  .path = cli_path(call->path, "%s/%s", setting->path, call->name),
                  .body = json_deep_copy(body),
-                 .seen = call->args->spelling == CLI_NEW ? seen : 0},
+                 .seen = seen},
         .name = call->name,
         .done = CLI_TEXT_OF("%s %s.",
                             deletes                 ? "Deleted"
@@ -158,10 +152,10 @@ static int send_change(struct setting_call *call, const json_t *body, uint64_t s
     return code;
 }
 
-int cli_setting_change(const struct cli_args *args, enum setting_verb verb, const char *name,
-                       json_t *body)
+int cli_setting_change(const struct cli_args *args, enum setting_verb verb, const char *name)
 {
     struct setting_call call = {.args = args, .verb = verb, .name = name};
+    json_t *body = NULL;
     bool is_stale = true;
     int code = CLI_OK;
 
@@ -170,7 +164,7 @@ int cli_setting_change(const struct cli_args *args, enum setting_verb verb, cons
         uint64_t seen = 0;
 
         is_stale = false;
-        code = find(args, name, args->spelling == CLI_NEW, &current, &seen);
+        code = find(args, name, &current, &seen);
         call.current = current;
         code = code != CLI_OK ? code : check_existence(&call);
         if (code == CLI_OK && body == NULL && verb != SETTING_DELETE) {
@@ -191,23 +185,18 @@ int cli_setting_change(const struct cli_args *args, enum setting_verb verb, cons
 
 int cli_setting_create(const struct cli_args *args)
 {
-    return cli_setting_change(args, SETTING_CREATE, name_of(args), NULL);
+    return cli_setting_change(args, SETTING_CREATE, name_of(args));
 }
 
 int cli_setting_update(const struct cli_args *args)
 {
     return args->n_options > 0
-               ? cli_setting_change(args, SETTING_UPDATE, name_of(args), NULL)
+               ? cli_setting_change(args, SETTING_UPDATE, name_of(args))
                : cli_fail(CLI_USAGE, "specify what to change: see `caisson %s update --help`",
                           args->setting->noun);
 }
 
 int cli_setting_delete(const struct cli_args *args)
 {
-    return cli_setting_change(args, SETTING_DELETE, name_of(args), NULL);
-}
-
-int cli_setting_put(const struct cli_args *args)
-{
-    return cli_setting_change(args, SETTING_PUT, name_of(args), NULL);
+    return cli_setting_change(args, SETTING_DELETE, name_of(args));
 }

@@ -10,17 +10,17 @@
 /* `show`, `create`, `update` and `delete` for every noun whose objects are named settings. A noun
  * describes itself, and its rows lead to the steps here:
  *
- *   {"group create", CLI_NEW, ..., CLI_SETTING(create, group, CLI_ONE_NAME("group"), options)},
+ *   {"group create", ..., CLI_SETTING(create, group, CLI_ONE_NAME("group"), options)},
  *
  * A change reads the object first, and takes effect only if no setting has changed since; otherwise
  * it starts again. So `create` never replaces, and two `update`s never lose each other's work. */
 
-enum setting_verb { SETTING_CREATE = 1, SETTING_UPDATE, SETTING_PUT, SETTING_DELETE };
+enum setting_verb { SETTING_CREATE = 1, SETTING_UPDATE, SETTING_DELETE };
 
 /* What the functions of a noun get. */
 struct setting_call {
     const struct cli_args *args;
-    enum setting_verb verb; /* SETTING_PUT, for old spellings: create or update. */
+    enum setting_verb verb;
     const char *name;
     const json_t *current; /* The object as the API shows it; NULL: there is none. */
     /* Prepared as PUT or DELETE of PATH/NAME, with the body from `read`. `delete` asks, and
@@ -55,11 +55,9 @@ struct cli_setting {
 [[nodiscard]] int cli_setting_create(const struct cli_args *args);
 [[nodiscard]] int cli_setting_update(const struct cli_args *args);
 [[nodiscard]] int cli_setting_delete(const struct cli_args *args);
-[[nodiscard]] int cli_setting_put(const struct cli_args *args);
-/* For spellings that take the name from elsewhere, such as a file. body: taken over, in place of
- * `read`; NULL: call that. */
+/* For commands that take the name from elsewhere than their first argument. */
 [[nodiscard]] int cli_setting_change(const struct cli_args *args, enum setting_verb verb,
-                                     const char *name, json_t *body);
+                                     const char *name);
 
 /* The further arguments are the arity and the options. */
 #define CLI_SETTING(verb, noun, ...)                                                               \

@@ -114,7 +114,7 @@ static void print_preview(const json_t *body)
     static const struct cli_column columns[] = {
         {"WHAT", "what"},
         {"REPOSITORY", "repository", .absent = "(none)"},
-        {"SIZE", "size", cli_cell_size, .old_cell = cli_cell_number},
+        {"SIZE", "size", cli_cell_size},
         {"DIGEST", "digest"},
         {},
     };
@@ -511,9 +511,6 @@ static int run_why(const struct cli_args *args)
     struct cli_image image;
     int code = cli_image_read(args->client, args->items[0], &image);
 
-    if (code == CLI_USAGE && cli_is_plain(args->items[0], ":", DIGEST_TEXT_MAX)) {
-        return CLI_FAILED; /* As released, when the server refused such a word. */
-    }
     return code != CLI_OK
                ? code
                : cli_get(args->client, CLI_PATH(PATH "/why/%s", image.digest), print_why);
@@ -651,31 +648,6 @@ static int prepare(struct setting_call *call)
 static const struct cli_setting gc = {"gc", PATH, .find = find, .prepare = prepare,
                                       .print = print_settings};
 
-/* Only the leader tells the settings, so a change that reads them first would not wait for an
- * election. */
-static int find_nothing(const struct cli_client *, const char *name, json_t **out, uint64_t *seen)
-{
-    (void)name;
-    *seen = 0;
-    *out = json_object();
-    return CLI_OK;
-}
-
-static int run_settings(const struct cli_args *args)
-{
-    for (size_t i = 0; members[i].option != NULL; i++) {
-        if (*members[i].value != NULL) {
-            struct cli_setting unread = gc;
-            struct cli_args changing = *args;
-
-            unread.find = find_nothing;
-            changing.setting = &unread;
-            return cli_setting_put(&changing);
-        }
-    }
-    return cli_setting_show(args);
-}
-
 #define OPTIONS                                                                                    \
     CLI_DURATION_OPTION("--lease", given.grace),                                                   \
         CLI_DURATION_OPTION("--untagged", given.untagged),                                         \
@@ -684,7 +656,6 @@ static int run_settings(const struct cli_args *args)
         CLI_DURATION_OPTION("--tag-history", given.tag_history),                                   \
         CLI_DURATION_OPTION("--promotions", given.promotions)
 
-static const struct cli_option settings_options[] = {OPTIONS, {}};
 static const struct cli_option update_options[] = {OPTIONS, EDIT_UNSET_OPTION, {}};
 
 static const char update_usage[] =
@@ -716,15 +687,14 @@ static const char update_usage[] =
 
 static const struct cli_option run_options[] = {
     CLI_OPTION("--now", given.is_now), CLI_OPTION("--untagged", given.is_untagged), {}};
-static const struct cli_action run = {run_run, CLI_NONE("gc"), run_options, .changes = true};
 
 const struct cli_command cli_gc_commands[] = {
-    {"gc show", CLI_NEW, "show the settings, and how much is untagged",
+    {"gc show", "show the settings, and how much is untagged",
      "Usage: caisson gc show\n\nExample:\n  caisson gc show\n",
      CLI_SETTING_SHOW(gc, CLI_NONE("gc show"))},
-    {"gc update", CLI_NEW, "change how long unused data and history are kept", update_usage,
+    {"gc update", "change how long unused data and history are kept", update_usage,
      CLI_SETTING(update, gc, CLI_NONE("gc update"), update_options)},
-    {"gc run", CLI_NEW, "run garbage collection now",
+    {"gc run", "run garbage collection now",
      "Usage: caisson gc run [--now [--untagged]]\n"
      "\n"
      "  --now        also remove deleted images before their seven days are over, and\n"
@@ -738,8 +708,8 @@ const struct cli_command cli_gc_commands[] = {
      "A dry run lists what would be removed.\n"
      "\n"
      "Example:\n  caisson gc run --dry-run\n",
-     &run},
-    {"gc why", CLI_KEPT, "show why a blob or an image is kept, and until when",
+     CLI_ACTION(run_run, CLI_NONE("gc"), run_options, .changes = true)},
+    {"gc why", "show why a blob or an image is kept, and until when",
      "Usage: caisson gc why IMAGE\n"
      "\n"
      "Shows which repositories have the content, what refers to it (tags, manifests\n"
@@ -747,7 +717,7 @@ const struct cli_command cli_gc_commands[] = {
      "\n"
      "Example:\n  caisson gc why dev/web:1.0\n",
      CLI_ACTION(run_why, {1, 1, "specify one image or digest, such as dev/web:1.0 or sha256:..."})},
-    {"gc forget", CLI_NEW, "accept the loss of a receipt's scan findings",
+    {"gc forget", "accept the loss of a receipt's scan findings",
      "Usage: caisson gc forget DIGEST\n"
      "\n"
      "Use this command for lost scan findings that neither a new scan nor a backup can\n"
@@ -759,9 +729,5 @@ const struct cli_command cli_gc_commands[] = {
      "  caisson gc forget \\\n"
      "    sha256:41867d143ccdfe89f32935d164b3fb04ea01afa7a71f17c5be4f777cb7968cbc\n",
      CLI_ACTION(run_forget, {1, 1, "specify one digest, such as sha256:..."}, .changes = true)},
-    CLI_OLD_SPELLING("gc", "gc run", "", &run),
-    CLI_OLD_SPELLING("gc settings", "gc update", "",
-                     CLI_ACTION(run_settings, CLI_NONE("settings"), settings_options,
-                                .changes = true, .setting = &gc)),
     {},
 };

@@ -267,24 +267,6 @@ static int run_forget(const struct cli_args *args)
                   .done = CLI_TEXT_OF("Removed the holder %s and its synced leases.", holder)});
 }
 
-/* The old spellings take REPOSITORY DIGEST, and do not look whether the lease exists. */
-static int change_named(const struct cli_args *args, lease_change change)
-{
-    return is_plain(args->items[1]) && is_plain(given.holder)
-               ? change(args, args->items[0], args->items[1], given.holder)
-               : cli_usage(args);
-}
-
-static int run_put(const struct cli_args *args)
-{
-    return change_named(args, put_lease);
-}
-
-static int run_end(const struct cli_args *args)
-{
-    return change_named(args, end_lease);
-}
-
 static const struct cli_option list_options[] = {CLI_OPTION("--holders", given.lists_holders), {}};
 static const struct cli_option forget_options[] = {CLI_OPTION("--account", given.account), {}};
 static const struct cli_option holder_options[] = {CLI_OPTION("--holder", given.holder), {}};
@@ -294,26 +276,25 @@ static const struct cli_option put_options[] = {
     {},
 };
 
-#define NAMED      {2, 2, "specify a repository, a digest and --holder", is_plain}
 #define ABOUT      "A lease marks an image as in use, so the image is kept even without a tag.\n"
 #define ONE_OF_ALL "  --holder NAME    the holder; required if the image has several leases\n"
 
 const struct cli_command cli_lease_commands[] = {
-    {"lease list", CLI_KEPT, "list leases, which show where images are running",
+    {"lease list", "list leases, which show where images are running",
      "Usage: caisson lease list [REPOSITORY] [OPTIONS]\n"
      "\n"
      "  --holders        list the holders that sync their leases; for administrators\n"
      "\n" ABOUT "\n"
      "Example:\n  caisson lease list prod/web\n",
      CLI_ACTION(run_list, {0, 1, "specify at most one repository", is_plain}, list_options)},
-    {"lease show", CLI_NEW, "show the leases on one image",
+    {"lease show", "show the leases on one image",
      "Usage: caisson lease show IMAGE [OPTIONS]\n"
      "\n"
      "  --holder NAME    show only the lease of this holder\n"
      "\n"
      "Example:\n  caisson lease show prod/web:1.0\n",
      CLI_ACTION(run_show, ONE_IMAGE, holder_options)},
-    {"lease create", CLI_NEW, "keep an image while it is running",
+    {"lease create", "keep an image while it is running",
      "Usage: caisson lease create IMAGE --holder NAME [OPTIONS]\n"
      "\n"
      "  --holder NAME    what runs the image, such as cluster/prod-eu\n"
@@ -323,19 +304,19 @@ const struct cli_command cli_lease_commands[] = {
      "Example:\n"
      "  caisson lease create prod/web:1.0 --holder cluster/prod-eu --for 7d\n",
      CLI_ACTION(run_create, ONE_IMAGE, put_options, .changes = true)},
-    {"lease update", CLI_NEW, "renew a lease",
+    {"lease update", "renew a lease",
      "Usage: caisson lease update IMAGE --for DURATION [OPTIONS]\n"
      "\n"
      "  --for DURATION   how long the lease lasts from now; use 'ever' for a lease\n"
      "                   that does not expire\n" ONE_OF_ALL "\n"
      "Example:\n  caisson lease update prod/web:1.0 --for 7d\n",
      CLI_ACTION(run_update, ONE_IMAGE, put_options, .changes = true)},
-    {"lease delete", CLI_NEW, "delete the lease of an image",
+    {"lease delete", "delete the lease of an image",
      "Usage: caisson lease delete IMAGE [OPTIONS]\n"
      "\n" ONE_OF_ALL "\n"
      "Example:\n  caisson lease delete prod/web:1.0 --holder cluster/prod-eu\n",
      CLI_ACTION(run_delete, ONE_IMAGE, holder_options, .changes = true)},
-    {"lease forget", CLI_NEW, "remove a holder that no longer syncs, with its leases",
+    {"lease forget", "remove a holder that no longer syncs, with its leases",
      "Usage: caisson lease forget HOLDER [OPTIONS]\n"
      "\n"
      "  --account NAME   the account that ran `caisson lease sync`; required if\n"
@@ -347,9 +328,5 @@ const struct cli_command cli_lease_commands[] = {
      "Example:\n  caisson lease forget cluster/prod-eu --dry-run\n",
      CLI_ACTION(run_forget, {1, 1, "specify one holder, such as cluster/prod-eu", is_plain},
                 forget_options, .changes = true)},
-    CLI_OLD_SPELLING("lease put", "lease create", "",
-                     CLI_ACTION(run_put, NAMED, put_options, .changes = true)),
-    CLI_OLD_SPELLING("lease end", "lease delete", "",
-                     CLI_ACTION(run_end, NAMED, holder_options, .changes = true)),
     {},
 };

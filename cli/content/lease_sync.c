@@ -475,7 +475,7 @@ static const struct cli_option options[] = {
 };
 
 const struct cli_command cli_lease_sync_commands[] = {
-    {"lease sync", CLI_NEW, "lease the images that a Kubernetes cluster runs",
+    {"lease sync", "lease the images that a Kubernetes cluster runs",
      "Usage: caisson lease sync [OPTIONS]\n"
      "\n"
      "  --holder NAME    where the pods run; default: kubernetes\n"

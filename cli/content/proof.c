@@ -181,7 +181,7 @@ static int run(const struct cli_args *args)
         cli_parse_duration(given.timeout, &request.timeout_ms, &why) != OK) {
         return cli_fail(CLI_USAGE, "--timeout: %s", why.text);
     }
-    request.may_be_alone = args->spelling == CLI_NEW && given.copies == NULL;
+    request.may_be_alone = given.copies == NULL;
     code = cli_image_name(args->client, args->items[0], &image);
     if (code != CLI_OK) {
         return code;
@@ -192,12 +192,8 @@ static int run(const struct cli_args *args)
                    : json_pack("{s:s, s:s}", "repository", image.repository, "tag", image.tag));
 }
 
-static const struct cli_action verify = {run, {1, 1, "specify one image"}, options};
-
 const struct cli_command cli_proof_commands[] = {
-    {"image verify", CLI_NEW, "verify every node's copies of an image", usage, &verify},
-    CLI_OLD_SPELLING("verify-copies", "image verify",
-                     "Exit code 1: a copy was damaged, or there are too few intact copies.\n",
-                     &verify),
+    {"image verify", "verify every node's copies of an image", usage,
+     CLI_ACTION(run, {1, 1, "specify one image"}, options)},
     {},
 };

@@ -28,20 +28,6 @@ static const struct cli_column columns[] = {
     {},
 };
 
-static const struct cli_column released_columns[] = {
-    {"REPOSITORIES", "repositories"},
-    {"BYTES", "bytes", cli_cell_number, .absent = "-"},
-    {"MAX BYTES", "max_bytes", cli_cell_number, .absent = "-"},
-    {"TAGS", "tags", cli_cell_number, .absent = "-"},
-    {"MAX TAGS", "max_tags", cli_cell_number, .absent = "-"},
-    {},
-};
-
-static const struct cli_column *columns_in_use(void)
-{
-    return cli_prints_as_released() ? released_columns : columns;
-}
-
 static bool is_over(const json_t *quota)
 {
     return json_member_int(quota, "bytes", 0) > json_member_int(quota, "max_bytes", INT64_MAX);
@@ -57,7 +43,7 @@ static void explain_size(bool is_needed)
 
 static void print_quota(const json_t *quota)
 {
-    cli_fields_print(columns_in_use(), quota);
+    cli_fields_print(columns, quota);
     explain_size(is_over(quota));
 }
 
@@ -70,7 +56,7 @@ static void print_quotas(const json_t *body)
         cli_line("there are no quotas");
         return;
     }
-    cli_table_list(columns_in_use(), list);
+    cli_table_list(columns, list);
     for (size_t i = 0; i < json_array_size(list); i++) {
         is_any_over = is_any_over || is_over(json_array_get(list, i));
     }
@@ -84,11 +70,7 @@ static int run_list(const struct cli_args *args)
 
 static int run_show(const struct cli_args *args)
 {
-    if (args->n == 0) {
-        return run_list(args);
-    }
-    cli_output_begin(CLI_NEW); /* It was released without a pattern. */
-    return cli_setting_show(args);
+    return args->n == 0 ? run_list(args) : cli_setting_show(args);
 }
 
 /* --- changing --------------------------------------------------------------------------------- */
@@ -134,9 +116,9 @@ static const struct cli_option create_options[] = {OPTIONS, {}};
 static const struct cli_option update_options[] = {OPTIONS, EDIT_UNSET_OPTION, {}};
 
 const struct cli_command cli_quota_commands[] = {
-    {"quota list", CLI_NEW, "list quotas and their usage",
+    {"quota list", "list quotas and their usage",
      "Usage: caisson quota list\n\nExample:\n  caisson quota list\n", CLI_ACTION(run_list)},
-    {"quota show", CLI_KEPT, "show a quota and its usage",
+    {"quota show", "show a quota and its usage",
      "Usage: caisson quota show [PATTERN]\n"
      "\n"
      "Without PATTERN, the command lists all quotas.\n"
@@ -144,23 +126,21 @@ const struct cli_command cli_quota_commands[] = {
      "Example:\n  caisson quota show 'dev/**'\n",
      CLI_ACTION(run_show, {0, 1, "specify one pattern: see caisson quota list"},
                 .setting = &quota)},
-    {"quota create", CLI_NEW, "limit the storage and the tags of repositories",
+    {"quota create", "limit the storage and the tags of repositories",
      "Usage: caisson quota create PATTERN [OPTIONS]\n"
      "\n" OPTIONS_HELP "\n"
      "Content is counted once in each repository, even if several images share it.\n"
      "\n"
      "Example:\n  caisson quota create 'dev/**' --bytes 500GiB --tags 10000\n",
      CLI_SETTING(create, quota, ONE_PATTERN, create_options)},
-    {"quota update", CLI_NEW, "change the limits of a quota",
+    {"quota update", "change the limits of a quota",
      "Usage: caisson quota update PATTERN [OPTIONS]\n"
      "\n" OPTIONS_HELP "  --unset NAME   remove one limit: bytes or tags\n"
      "\n"
      "Example:\n  caisson quota update 'dev/**' --bytes 1TiB --unset tags\n",
      CLI_SETTING(update, quota, ONE_PATTERN, update_options)},
-    {"quota delete", CLI_KEPT, "delete a quota",
+    {"quota delete", "delete a quota",
      "Usage: caisson quota delete PATTERN\n\nExample:\n  caisson quota delete 'dev/**'\n",
      CLI_SETTING(delete, quota, ONE_PATTERN)},
-    CLI_OLD_SPELLING("quota set", "quota create", "",
-                     CLI_SETTING(put, quota, ONE_PATTERN, create_options)),
     {},
 };

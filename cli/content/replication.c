@@ -15,7 +15,7 @@
 #define PATH "/api/v1/settings"
 
 static struct {
-    const char *glob, *copies, *quorum, *store;
+    const char *copies, *quorum, *store;
     bool is_forced;
 } given;
 
@@ -90,12 +90,6 @@ static int find(const struct cli_client *client, const char *name, json_t **out,
     return code;
 }
 
-static void print_set(const json_t *body)
-{
-    cli_line("set");
-    print_notice(body);
-}
-
 /* The server keeps what a request leaves out. */
 static int prepare(struct setting_call *call)
 {
@@ -113,19 +107,11 @@ static int prepare(struct setting_call *call)
     }
     code = edit_apply(call, members);
     cli_add_force(body, given.is_forced);
-    call->change.print = call->verb == SETTING_PUT ? print_set : NULL;
     return code;
 }
 
 static const struct cli_setting replication = {"replication", PATH, .find = find,
                                                .prepare = prepare, .print = print_one};
-
-static int run_set(const struct cli_args *args)
-{
-    return given.copies == NULL && given.quorum == NULL && given.store == NULL
-               ? cli_usage(args)
-               : cli_setting_change(args, SETTING_PUT, given.glob != NULL ? given.glob : "", NULL);
-}
 
 #define OPTIONS                                                                                    \
     CLI_OPTION("--copies", given.copies), CLI_OPTION("--write-quorum", given.quorum),              \
@@ -141,25 +127,23 @@ static int run_set(const struct cli_args *args)
 #define ONE_OR_NONE {0, 1, "specify one repository pattern, or none for the cluster"}
 
 static const struct cli_option options[] = {OPTIONS, {}};
-static const struct cli_option set_options[] = {
-    OPTIONS, CLI_OPTION("--repositories", given.glob), {}};
 
 const struct cli_command cli_replication_commands[] = {
-    {"replication list", CLI_NEW, "list how many nodes store each blob",
+    {"replication list", "list how many nodes store each blob",
      "Usage: caisson replication list\n\nExample:\n  caisson replication list\n",
      CLI_ACTION(run_list)},
-    {"replication show", CLI_NEW, "show the replication of a pattern or the cluster",
+    {"replication show", "show the replication of a pattern or the cluster",
      "Usage: caisson replication show [PATTERN]\n\nExample:\n"
      "  caisson replication show 'scratch/**'\n",
      CLI_SETTING_SHOW(replication, ONE_OR_NONE)},
-    {"replication create", CLI_NEW, "set the number of copies for some repositories",
+    {"replication create", "set the number of copies for some repositories",
      "Usage: caisson replication create PATTERN --copies N [OPTIONS]\n"
      "\n" OPTIONS_HELP "\n"
      "The longest matching pattern applies.\n"
      "\n"
      "Example:\n  caisson replication create 'scratch/**' --copies 2\n",
      CLI_SETTING(create, replication, ONE_PATTERN, options)},
-    {"replication update", CLI_NEW, "change the replication of a pattern or the cluster",
+    {"replication update", "change the replication of a pattern or the cluster",
      "Usage: caisson replication update [PATTERN] [OPTIONS]\n"
      "\n" OPTIONS_HELP "\n"
      "Without PATTERN, the command changes the default for all other repositories. The\n"
@@ -167,15 +151,9 @@ const struct cli_command cli_replication_commands[] = {
      "\n"
      "Example:\n  caisson replication update --copies 5 --write-quorum 3\n",
      CLI_SETTING(update, replication, ONE_OR_NONE, options)},
-    {"replication delete", CLI_NEW, "delete the replication setting of a pattern",
+    {"replication delete", "delete the replication setting of a pattern",
      "Usage: caisson replication delete PATTERN\n\nExample:\n"
      "  caisson replication delete 'scratch/**'\n",
      CLI_SETTING(delete, replication, ONE_PATTERN)},
-    CLI_OLD_SPELLING("settings show", "replication list", "", CLI_ACTION(run_list)),
-    CLI_OLD_SPELLING("settings set", "replication update", "",
-                     CLI_ACTION(run_set, {0, 0, "specify --copies, --write-quorum or --store"},
-                                set_options, .changes = true, .setting = &replication)),
-    CLI_OLD_SPELLING("settings reset", "replication delete", "",
-                     CLI_SETTING(delete, replication, ONE_PATTERN)),
     {},
 };

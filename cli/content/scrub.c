@@ -137,19 +137,17 @@ static int run_run(const struct cli_args *args)
 static const struct cli_option show_options[] = {CLI_OPTION("--node", given.node), {}};
 static const struct cli_option run_options[] = {
     CLI_OPTION("--node", given.node), CLI_OPTION("--rate", given.rate), {}};
-static const struct cli_action show = {run_show, .options = show_options};
-static const struct cli_action run = {run_run, .options = run_options, .changes = true};
 
 const struct cli_command cli_scrub_commands[] = {
-    {"scrub show", CLI_NEW, "show the progress and results of a scrub",
+    {"scrub show", "show the progress and results of a scrub",
      "Usage: caisson scrub show [OPTIONS]\n"
      "\n" NODE_HELP "\n"
      "Shows how many blobs a node has checked, and which were damaged or missing. The\n"
      "exit code is 1 if the latest scrub found damaged or missing blobs.\n"
      "\n"
      "Example:\n  caisson scrub show --node node-2\n",
-     &show},
-    {"scrub run", CLI_NEW, "check all blobs on a node for damage now",
+     CLI_ACTION(run_show, .options = show_options)},
+    {"scrub run", "check all blobs on a node for damage now",
      "Usage: caisson scrub run [OPTIONS]\n"
      "\n" NODE_HELP "  --rate SIZE   bytes per second, such as 50MB; default: no limit\n"
      "\n"
@@ -157,9 +155,6 @@ const struct cli_command cli_scrub_commands[] = {
      "follow the progress, use `caisson scrub show`.\n"
      "\n"
      "Example:\n  caisson scrub run --node node-2 --rate 50MB\n",
-     &run},
-    CLI_OLD_SPELLING("scrub status", "scrub show",
-                     "Exit code 1: the latest scrub found damaged or missing blobs.\n", &show),
-    CLI_OLD_SPELLING("scrub start", "scrub run", "", &run),
+     CLI_ACTION(run_run, .options = run_options, .changes = true)},
     {},
 };

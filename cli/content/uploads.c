@@ -19,11 +19,6 @@ static const struct cli_call list_call = {.method = "GET", .path = "/api/v1/uplo
 
 /* --- list ------------------------------------------------------------------------------------- */
 
-static void old_idle_cell(struct cli_table *table, const json_t *seconds)
-{
-    cli_table_cell(table, "%" JSON_INTEGER_FORMAT " s", json_integer_value(seconds));
-}
-
 static void print_uploads(const json_t *body)
 {
     static const struct cli_column ids[] = {{"ID", "id"}, {}};
@@ -32,9 +27,8 @@ static void print_uploads(const json_t *body)
         {"USER", "user"},
         {"NODE", "node", .is_minor = true},
         {"BEGUN", "begun", cli_cell_time, .is_minor = true, .at_terminal = "STARTED"},
-        {"BYTES", "bytes", cli_cell_size, .old_cell = cli_cell_number},
-        {"IDLE", "idle_seconds", cli_cell_seconds, .absent = "(sending)",
-         .old_cell = old_idle_cell},
+        {"BYTES", "bytes", cli_cell_size},
+        {"IDLE", "idle_seconds", cli_cell_seconds, .absent = "(sending)"},
         {"ID", "id"},
         {},
     };
@@ -61,8 +55,7 @@ static int judge_list(const json_t *body)
 
 static int run_list(const struct cli_args *args)
 {
-    return cli_show(args->client, &list_call, print_uploads,
-                    args->spelling == CLI_NEW ? judge_list : NULL);
+    return cli_show(args->client, &list_call, print_uploads, judge_list);
 }
 
 /* --- delete ----------------------------------------------------------------------------------- */
@@ -109,9 +102,6 @@ static int run_delete(const struct cli_args *args)
     json_t *body, *upload = NULL;
     int code;
 
-    if (args->spelling == CLI_OLD && !args->is_dry_run) {
-        return cancel(args->client, args->items[0]);
-    }
     code = cli_fetch(args->client, &list_call, &body);
     code = code != CLI_OK
                ? code
@@ -124,14 +114,8 @@ static int run_delete(const struct cli_args *args)
     return code;
 }
 
-static const struct cli_action list_action = {run_list};
-static const struct cli_action delete_action = {
-    run_delete,
-    {1, 1, "specify one upload by its id: see caisson upload list", is_id},
-    .changes = true};
-
 const struct cli_command cli_uploads_commands[] = {
-    {"upload list", CLI_NEW, "list unfinished uploads",
+    {"upload list", "list unfinished uploads",
      "Usage: caisson upload list\n"
      "\n"
      "Lists unfinished blob uploads on all nodes. Administrators see all uploads, and\n"
@@ -139,15 +123,14 @@ const struct cli_command cli_uploads_commands[] = {
      "for new ones. The command fails if a node does not respond.\n"
      "\n"
      "Example:\n  caisson upload list\n",
-     &list_action},
-    {"upload delete", CLI_NEW, "cancel an unfinished upload and free its space",
+     CLI_ACTION(run_list)},
+    {"upload delete", "cancel an unfinished upload and free its space",
      "Usage: caisson upload delete ID\n"
      "\n"
      "ID can be a unique prefix of the upload's id.\n"
      "\n"
      "Example:\n  caisson upload delete 5e6f0d3c5a1b2c4d-0f1e2d\n",
-     &delete_action},
-    CLI_OLD_SPELLING("uploads", "upload list", "", &list_action),
-    CLI_OLD_SPELLING("uploads cancel", "upload delete", "", &delete_action),
+     CLI_ACTION(run_delete, {1, 1, "specify one upload by its id: see caisson upload list", is_id},
+                .changes = true)},
     {},
 };

@@ -403,7 +403,7 @@ static int run_doctor(const struct cli_args *)
 }
 
 const struct cli_command cli_doctor_commands[] = {
-    {"doctor", CLI_KEPT, "check this machine and the cluster for problems", usage,
+    {"doctor", "check this machine and the cluster for problems", usage,
      CLI_ACTION(run_doctor, {0, 0, "doctor accepts no arguments"}, options, .is_standalone = true)},
     {},
 };

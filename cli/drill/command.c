@@ -584,7 +584,7 @@ static int run_drill(const struct cli_args *args)
     struct drill_command *drill = memory_zero(sizeof *drill);
     struct reason why = {""};
     struct own_key key;
-    bool has_key = args->spelling == CLI_NEW && !given.is_local && args->client->user == NULL &&
+    bool has_key = !given.is_local && args->client->user == NULL &&
                    own_key_find_at(args->client->server, &key);
     int code;
 
@@ -612,11 +612,8 @@ static int run_drill(const struct cli_args *args)
     return code;
 }
 
-static const struct cli_action action = {
-    run_drill, {0, CLI_ANY, "specify the kinds of failure"}, options, .changes = true};
-
 const struct cli_command cli_drill_commands[] = {
-    {"drill run", CLI_NEW, "inject failures under load and measure the effects", usage, &action},
-    CLI_OLD_SPELLING("drill", "drill run", EXIT_CODES, &action),
+    {"drill run", "inject failures under load and measure the effects", usage,
+     CLI_ACTION(run_drill, {0, CLI_ANY, "specify the kinds of failure"}, options, .changes = true)},
     {},
 };

@@ -17,8 +17,7 @@
 
 static struct {
     const char *output;
-    const char *format; /* The format for `drill report`. */
-} given = {.format = "text"};
+} given;
 
 static const char *const list_usage =
     "Usage: caisson drill list\n"
@@ -92,7 +91,7 @@ static void print_list(const json_t *body)
 {
     static const struct cli_column columns[] = {
         {"ID", "id", .absent = "-"},
-        {"RECORDED", "recorded", cli_cell_time, .absent = "-", .old_cell = cli_cell_short},
+        {"RECORDED", "recorded", cli_cell_time, .absent = "-"},
         {"BY", "actor", .absent = "-", .is_minor = true},
         {"KINDS", .cell = kinds_cell, .is_minor = true},
         {"GAP", "write_gap_ms", gap_cell},
@@ -138,17 +137,6 @@ static void print_html(const json_t *body)
     print_report(body, drill_report_html);
 }
 
-static void write_json(const json_t *report, struct buffer *out)
-{
-    json_write(out, report);
-    buffer_append_byte(out, '\n');
-}
-
-static void print_json(const json_t *body)
-{
-    print_report(body, write_json);
-}
-
 static void print_show(const json_t *body)
 {
     if (cli_is_quiet()) {
@@ -183,27 +171,9 @@ static const struct cli_option show_options[] = {
     {},
 };
 
-static const struct cli_option report_options[] = {CLI_OPTION("--format", given.format), {}};
-
-static int run_report(const struct cli_args *args)
-{
-    if (strcmp(given.format, "html") == 0) {
-        return show(args, print_html);
-    }
-    if (strcmp(given.format, "json") == 0) {
-        return show(args, print_json);
-    }
-    if (strcmp(given.format, "text") != 0) {
-        return cli_fail(CLI_USAGE, "the format must be text, json or html, not '%s'", given.format);
-    }
-    return show(args, print_text);
-}
-
 const struct cli_command cli_drill_show_commands[] = {
-    {"drill list", CLI_KEPT, "list the stored drills", list_usage, CLI_ACTION(run_list)},
-    {"drill show", CLI_KEPT, "show a drill, and who recorded it", show_usage,
+    {"drill list", "list the stored drills", list_usage, CLI_ACTION(run_list)},
+    {"drill show", "show a drill, and who recorded it", show_usage,
      CLI_ACTION(run_show, ONE_DRILL, show_options)},
-    CLI_OLD_SPELLING("drill report", "drill show", "",
-                     CLI_ACTION(run_report, ONE_DRILL, report_options)),
     {},
 };

@@ -200,7 +200,7 @@ static const struct cli_option options[] = {
 };
 
 const struct cli_command cli_event_commands[] = {
-    {"event list", CLI_NEW, "show what happened to tags, promotions and settings",
+    {"event list", "show what happened to tags, promotions and settings",
      "Usage: caisson event list [OPTIONS]\n"
      "\n"
      "  --after CURSOR          only events after the one with this id, or after `now`\n"

@@ -269,19 +269,19 @@ static const struct cli_option update_options[] = {
 static const struct cli_option resend_options[] = {CLI_OPTION("--after", given.after), {}};
 
 const struct cli_command cli_webhook_commands[] = {
-    {"webhook list", CLI_NEW, "list webhooks and their pending events",
+    {"webhook list", "list webhooks and their pending events",
      "Usage: caisson webhook list\n\nExample:\n  caisson webhook list\n", CLI_ACTION(run_list)},
-    {"webhook show", CLI_NEW, "show a webhook, its last error and skipped events",
+    {"webhook show", "show a webhook, its last error and skipped events",
      "Usage: caisson webhook show NAME\n\nExample:\n  caisson webhook show argo\n",
      CLI_SETTING_SHOW(webhook, ONE_WEBHOOK)},
-    {"webhook create", CLI_NEW, "send new events to a URL",
+    {"webhook create", "send new events to a URL",
      "Usage: caisson webhook create NAME --url URL [OPTIONS]\n"
      "\n" OPTIONS_HELP "\n"
      "Example:\n"
      "  caisson webhook create argo --url https://updater.example/webhook \\\n"
      "    --events image.tagged --repositories 'prod/**'\n",
      CLI_SETTING(create, webhook, ONE_WEBHOOK, create_options)},
-    {"webhook update", CLI_NEW, "change or pause a webhook",
+    {"webhook update", "change or pause a webhook",
      "Usage: caisson webhook update NAME [OPTIONS]\n"
      "\n" OPTIONS_HELP "  --add-events PATTERN            add a pattern\n"
      "  --remove-events PATTERN         remove a pattern\n"
@@ -294,17 +294,17 @@ const struct cli_command cli_webhook_commands[] = {
      "\n"
      "Example:\n  caisson webhook update argo --paused yes\n",
      CLI_SETTING(update, webhook, ONE_WEBHOOK, update_options)},
-    {"webhook delete", CLI_NEW, "delete a webhook and discard its pending events",
+    {"webhook delete", "delete a webhook and discard its pending events",
      "Usage: caisson webhook delete NAME\n\nExample:\n  caisson webhook delete argo\n",
      CLI_SETTING(delete, webhook, ONE_WEBHOOK)},
-    {"webhook test", CLI_NEW, "send a test event, and show the response",
+    {"webhook test", "send a test event, and show the response",
      "Usage: caisson webhook test NAME\n"
      "\n"
      "Exit codes: 0 the receiver accepted the event; 1 it did not.\n"
      "\n"
      "Example:\n  caisson webhook test argo\n",
      CLI_ACTION(run_test, ONE_WEBHOOK)},
-    {"webhook resend", CLI_NEW, "resend events, or skip pending events",
+    {"webhook resend", "resend events, or skip pending events",
      "Usage: caisson webhook resend NAME --after CURSOR\n"
      "\n"
      "  --after CURSOR   continue after this event: an id from `caisson event list` or\n"

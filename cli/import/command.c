@@ -1,6 +1,5 @@
 /* `caisson image import`: chooses among the kinds of imports. */
 
-#include "cli/access/harbor_import.h"
 #include "cli/backup/images.h"
 #include "cli/cli.h"
 #include "cli/options.h"
@@ -10,7 +9,6 @@
 static struct {
     struct import_order order;
     const char *place, *backup;
-    bool is_access;
 } given;
 
 static const char *const usage =
@@ -99,43 +97,27 @@ static int run(const struct cli_args *args)
         return cli_fail(CLI_USAGE, "--backup requires --from-backup PLACE");
     }
     given.order.from.location = args->items[0];
-    return given.is_access ? harbor_import(args, &given.order, args->is_sure && !args->is_dry_run)
-                           : import_images(args, &given.order);
+    return import_images(args, &given.order);
 }
 
-#define SHARED_OPTIONS                                                                             \
-    IMPORT_SOURCE_OPTIONS(given.order), CLI_OPTION("--repositories", given.order.only),            \
-        CLI_OPTION("--pinned", given.order.pinned),                                                \
-        CLI_OPTION("--tagged-only", given.order.is_tagged_only),                                   \
-        CLI_OPTION("--force", given.order.is_overwriting),                                         \
-        CLI_OPTION("--as-release", given.order.is_release),                                        \
-        CLI_OPTION("--trust", given.order.from.trust)
-
 static const struct cli_option options[] = {
-    SHARED_OPTIONS,
+    IMPORT_SOURCE_OPTIONS(given.order),
+    CLI_OPTION("--repositories", given.order.only),
+    CLI_OPTION("--pinned", given.order.pinned),
+    CLI_OPTION("--tagged-only", given.order.is_tagged_only),
+    CLI_OPTION("--force", given.order.is_overwriting),
+    CLI_OPTION("--as-release", given.order.is_release),
+    CLI_OPTION("--trust", given.order.from.trust),
     CLI_OPTION("--in-place", given.order.is_in_place),
     CLI_OPTION("--from-backup", given.place),
     CLI_OPTION("--backup", given.backup),
     {},
 };
 
-static const struct cli_option old_options[] = {
-    SHARED_OPTIONS,
-    CLI_OLD_OPTION("--only", given.order.only),
-    CLI_OLD_OPTION("--overwrite", given.order.is_overwriting),
-    CLI_OLD_OPTION("--access", given.is_access),
-    {},
-};
-
 #define NAME_A_SOURCE "specify one source: a URL, a directory or a file"
 
 const struct cli_command cli_import_commands[] = {
-    {"image import", CLI_NEW, "copy images from a registry, a file or a backup", usage,
+    {"image import", "copy images from a registry, a file or a backup", usage,
      CLI_ACTION(run, {0, 1, NAME_A_SOURCE ", or --from-backup PLACE"}, options, .changes = true)},
-    CLI_OLD_SPELLING(
-        "import", "image import",
-        "Exit codes: 0 if everything was imported; 1 if something could not be copied; 3\n"
-        "if a release is waiting for approval; 4 if an image in this cluster is newer.\n",
-        CLI_ACTION(run, {1, 1, NAME_A_SOURCE}, old_options, .changes = true)),
     {},
 };

@@ -354,7 +354,7 @@ static const struct cli_option options[] = {
 
 /* Standalone, because a login or a CA that does not exist yet must not stop a first install. */
 const struct cli_command cli_check_pods_commands[] = {
-    {"cluster check-pods", CLI_NEW, "check that each node keeps its pod", usage,
+    {"cluster check-pods", "check that each node keeps its pod", usage,
      CLI_ACTION(run, CLI_NONE("cluster check-pods"), options, .is_standalone = true,
                 .has_no_results = true, .is_hidden = true)},
     {},

@@ -114,7 +114,7 @@ static const struct cli_option options[] = {
 };
 
 const struct cli_command cli_robot_secret_commands[] = {
-    {"robot keep-secret", CLI_NEW, "keep a valid key in a Kubernetes secret", usage,
+    {"robot keep-secret", "keep a valid key in a Kubernetes secret", usage,
      CLI_ACTION(run, CLI_ONE_NAME("robot"), options, .has_no_results = true, .is_hidden = true)},
     {},
 };

@@ -73,7 +73,7 @@ static int run(const struct cli_args *)
 }
 
 const struct cli_command cli_provider_commands[] = {
-    {"credential-provider", CLI_KEPT, "log the kubelet in with a pod's token", usage,
+    {"credential-provider", "log the kubelet in with a pod's token", usage,
      CLI_ACTION(
          run, {0, 0, "this command accepts no arguments: it reads the request from standard input"},
          options, .is_standalone = true, .has_no_results = true, .is_hidden = true)},

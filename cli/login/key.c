@@ -135,8 +135,6 @@ static const struct cli_option create_options[] = {
     CLI_DURATION_OPTION("--for", given.life), CLI_OPTION("--limit", given.limits),
     CLI_OPTION("--source", given.provider),   CLI_OPTION("--device", given.is_elsewhere),
     CLI_OPTION("--replace", given.replaces),  {}};
-static const struct cli_option add_options[] = {
-    CLI_OPTION("--expires", given.life), CLI_OPTION("--limit", given.limits), {}};
 
 /* Alone, so that it can go to a file. */
 static void print_secret(const json_t *answer)
@@ -248,13 +246,8 @@ static int run_delete(const struct cli_args *args)
     return code;
 }
 
-static int run_remove(const struct cli_args *args)
-{
-    return delete_key(args, args->items[0]);
-}
-
 const struct cli_command cli_key_commands[] = {
-    {"key list", CLI_KEPT, "list your keys (administrators see all keys)",
+    {"key list", "list your keys (administrators see all keys)",
      "Usage: caisson key list\n"
      "\n"
      "To see the keys of robots, use `caisson robot list`.\n"
@@ -262,7 +255,7 @@ const struct cli_command cli_key_commands[] = {
      "Example:\n"
      "  caisson key list\n",
      CLI_ACTION(run_list)},
-    {"key show", CLI_NEW, "show when a key expires, and its limits",
+    {"key show", "show when a key expires, and its limits",
      "Usage: caisson key show KEY\n"
      "\n"
      "KEY is a name from `caisson key list`, or a unique prefix of that name. For your\n"
@@ -271,9 +264,9 @@ const struct cli_command cli_key_commands[] = {
      "Example:\n"
      "  caisson key show alice@laptop\n",
      CLI_ACTION(run_show, {1, 1, NAME_A_KEY})},
-    {"key create", CLI_NEW, "create a key for your programs", create_usage,
+    {"key create", "create a key for your programs", create_usage,
      CLI_ACTION(run_create, ONE_PLACE, create_options, .changes = true)},
-    {"key delete", CLI_NEW, "revoke a key",
+    {"key delete", "revoke a key",
      "Usage: caisson key delete KEY\n"
      "\n"
      "Revokes a key immediately on all nodes. KEY is the full name of the key. For\n"
@@ -283,9 +276,5 @@ const struct cli_command cli_key_commands[] = {
      "Example:\n"
      "  caisson key delete alice@laptop\n",
      CLI_ACTION(run_delete, {1, 1, NAME_A_KEY}, .changes = true)},
-    CLI_OLD_SPELLING("key add", "key create", "",
-                     CLI_ACTION(run_create, ONE_PLACE, add_options, .changes = true)),
-    CLI_OLD_SPELLING("key remove", "key delete", "",
-                     CLI_ACTION(run_remove, {1, 1, NAME_A_KEY, is_key_name}, .changes = true)),
     {},
 };

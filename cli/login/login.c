@@ -89,7 +89,6 @@ static const struct cli_option login_options[] = {
     CLI_OPTION("--password-file", given.password_file),
     CLI_OPTION("--ca-file", given.ca_file),
     CLI_DURATION_OPTION("--for", given.expires),
-    CLI_OLD_OPTION("--expires", given.expires),
     CLI_OPTION("--name", given.place),
     CLI_OPTION("--store", given.is_stored),
     CLI_OPTION("--ci", given.is_job),
@@ -274,9 +273,9 @@ static void print_login(const char *host, const struct own_key *key, const json_
     } else if (cli_is_quiet()) {
         cli_line("%s", key->user);
     } else {
-        cli_line("logged in at %s as %s until %s%s (key %s)", host, key->user,
+        cli_line("logged in at %s as %s until %s UTC (key %s)", host, key->user,
                  CLI_TIME(cli_time_of(json_object_get(made, "expires"))),
-                 cli_prints_as_released() ? "" : " UTC", name != NULL ? name : "?");
+                 name != NULL ? name : "?");
     }
 }
 
@@ -367,7 +366,7 @@ static int run_login(const struct cli_args *args)
 }
 
 const struct cli_command cli_login_commands[] = {
-    {"login", CLI_KEPT, "log in to a registry, for caisson, docker and podman", login_usage,
+    {"login", "log in to a registry, for caisson, docker and podman", login_usage,
      CLI_ACTION(run_login, {0, 1, "specify one registry: caisson login registry.example.com"},
                 login_options, .is_standalone = true)},
     {},

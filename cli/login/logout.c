@@ -154,7 +154,7 @@ static const struct cli_option options[] = {
 };
 
 const struct cli_command cli_logout_commands[] = {
-    {"logout", CLI_KEPT, "log out and revoke the key of your login",
+    {"logout", "log out and revoke the key of your login",
      "Usage: caisson logout [HOST]\n"
      "\n"
      "  --server URL   the same as HOST; default: CAISSON_URL, or your last login\n"

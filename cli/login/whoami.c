@@ -121,7 +121,7 @@ static int run_whoami(const struct cli_args *args)
 }
 
 const struct cli_command cli_whoami_commands[] = {
-    {"whoami", CLI_NEW, "show your server, your user and your permissions",
+    {"whoami", "show your server, your user and your permissions",
      "Usage: caisson whoami\n"
      "\n"
      "Shows the server that commands connect to, your user, when your login expires,\n"

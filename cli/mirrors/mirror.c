@@ -39,22 +39,6 @@ static void state_cell(struct cli_table *table, const json_t *state)
     }
 }
 
-/* Two words: "5 min". */
-static void old_age_cell(struct cli_table *table, const json_t *age)
-{
-    static const struct {
-        int64_t seconds;
-        const char *name;
-    } units[] = {{86400, "d"}, {3600, "h"}, {60, "min"}, {1, "s"}};
-    int64_t seconds = json_integer_value(age);
-    size_t i = 0;
-
-    while (units[i].seconds > 1 && seconds < 2 * units[i].seconds) {
-        i++;
-    }
-    cli_table_cell(table, "%lld %s", (long long)(seconds / units[i].seconds), units[i].name);
-}
-
 static void print_mirrors(const json_t *body)
 {
     static const struct cli_column columns[] = {
@@ -63,7 +47,7 @@ static void print_mirrors(const json_t *body)
         {"EVERY", "every", .is_minor = true},
         {"REPOSITORIES", "repositories", cli_cell_number, .in = "state", .is_minor = true},
         {"TAGS", "tags", cli_cell_number, .in = "state"},
-        {"AGE", "lag_seconds", cli_cell_seconds, .in = "state", .old_cell = old_age_cell},
+        {"AGE", "lag_seconds", cli_cell_seconds, .in = "state"},
         {"STATE", "state", state_cell},
         {},
     };
@@ -196,15 +180,6 @@ static const struct cli_setting shown = {"mirror", PATH, .find = find_with_statu
 
 /* --- changing --------------------------------------------------------------------------------- */
 
-static void print_put(const json_t *mirror)
-{
-    char names[1000];
-
-    cli_join(json_object_get(mirror, "repositories"), ", ", names, sizeof names);
-    cli_line("%s mirrors %s from %s, and checks for changes every %s", cli_text(mirror, "name"),
-             names, cli_text(mirror, "remote"), cli_text(mirror, "every"));
-}
-
 static const struct edit_member members[] = {
     {"remote", "remote", &given.remote, .is_fixed = true},
     {"follow", "follow", &given.follow, .is_fixed = true},
@@ -226,12 +201,9 @@ static int prepare(struct setting_call *call)
     int code;
 
     if (call->verb == SETTING_DELETE) {
-        edit_done(call, "%s %s; its images are kept until their remote needs the space.",
-                  call->args->spelling == CLI_NEW ? "Deleted the mirror" : "removed", call->name);
-        return CLI_OK;
-    }
-    if (call->verb == SETTING_PUT) { /* The body is the file. */
-        call->change.print = cli_is_quiet() ? NULL : print_put;
+        edit_done(call,
+                  "Deleted the mirror %s; its images are kept until their remote needs the space.",
+                  call->name);
         return CLI_OK;
     }
     json_object_del(edit_keep(call), "state");
@@ -246,23 +218,6 @@ static int prepare(struct setting_call *call)
 }
 
 static const struct cli_setting mirror = {"mirror", PATH, .prepare = prepare};
-
-static int run_put(const struct cli_args *args)
-{
-    json_t *file = config_file_as("mirror", args->items[0]);
-    const char *name = cli_text(file, "mirror");
-
-    if (file == NULL) {
-        return CLI_USAGE;
-    }
-    if (!remote_is_name(name)) {
-        json_decref(file);
-        return cli_fail(
-            CLI_USAGE,
-            "the file needs `mirror: NAME`: lowercase letters, digits, '.', '_' and '-'");
-    }
-    return cli_setting_change(args, SETTING_PUT, name, file);
-}
 
 static int run_run(const struct cli_args *args)
 {
@@ -344,22 +299,22 @@ static const char update_usage[] =
     "Example:\n  caisson mirror update kube --add-repositories pause --every 1h\n";
 
 const struct cli_command cli_mirror_commands[] = {
-    {"mirror list", CLI_KEPT, "list the mirrors, and how far behind they are",
+    {"mirror list", "list the mirrors, and how far behind they are",
      "Usage: caisson mirror list\n\nExample:\n  caisson mirror list\n", CLI_ACTION(run_list)},
-    {"mirror show", CLI_KEPT, "show a mirror, with its last changes and failures",
+    {"mirror show", "show a mirror, with its last changes and failures",
      "Usage: caisson mirror show NAME\n\nExample:\n  caisson mirror show kube\n",
      CLI_SETTING_SHOW(shown, ONE_MIRROR)},
-    {"mirror create", CLI_NEW, "fetch images of another registry on a schedule", create_usage,
+    {"mirror create", "fetch images of another registry on a schedule", create_usage,
      CLI_SETTING(create, mirror, ONE_MIRROR, create_options)},
-    {"mirror update", CLI_NEW, "change what a mirror fetches, or when", update_usage,
+    {"mirror update", "change what a mirror fetches, or when", update_usage,
      CLI_SETTING(update, mirror, ONE_MIRROR, update_options)},
-    {"mirror delete", CLI_NEW, "delete a mirror, but not its images",
+    {"mirror delete", "delete a mirror, but not its images",
      "Usage: caisson mirror delete NAME\n\nExample:\n  caisson mirror delete kube\n",
      CLI_SETTING(delete, mirror, ONE_MIRROR)},
-    {"mirror run", CLI_KEPT, "make a mirror check for changes now",
+    {"mirror run", "make a mirror check for changes now",
      "Usage: caisson mirror run NAME\n\nExample:\n  caisson mirror run kube\n",
      CLI_ACTION(run_run, ONE_MIRROR, .changes = true)},
-    {"mirror test", CLI_NEW, "check that a mirror's last syncs succeeded",
+    {"mirror test", "check that a mirror's last syncs succeeded",
      "Usage: caisson mirror test NAME\n"
      "\n"
      "The exit code is 1 if a repository's last check failed, or no tag is selected.\n"
@@ -367,13 +322,5 @@ const struct cli_command cli_mirror_commands[] = {
      "Example:\n"
      "  caisson mirror test kube\n",
      CLI_ACTION(run_status, ONE_MIRROR)},
-    CLI_OLD_SPELLING("mirror put", "mirror create", "",
-                     CLI_ACTION(run_put, {1, 1, "specify one file, or '-' for standard input"},
-                                .changes = true, .setting = &mirror)),
-    CLI_OLD_SPELLING(
-        "mirror status", "mirror test",
-        "The exit code is 1 if a repository's last check failed, or no tag is selected.\n",
-        CLI_ACTION(run_status, ONE_MIRROR)),
-    CLI_OLD_SPELLING("mirror remove", "mirror delete", "", CLI_SETTING(delete, mirror, ONE_MIRROR)),
     {},
 };

@@ -522,7 +522,7 @@ static const struct cli_option options[] = {
 };
 
 const struct cli_command cli_prepare_commands[] = {
-    {"cluster prepare", CLI_NEW, "bootstrap, join or recover before a pod starts", usage,
+    {"cluster prepare", "bootstrap, join or recover before a pod starts", usage,
      CLI_ACTION(run_prepare, CLI_NONE("cluster prepare"), options, .is_standalone = true,
                 .changes = true, .has_no_results = true)},
     {},

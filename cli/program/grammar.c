@@ -140,7 +140,7 @@ struct cli_command *cli_commands_join(const struct cli_command *const *tables)
 
 bool cli_command_is_offered(const struct cli_command *command)
 {
-    return command->spelling != CLI_OLD && !command->action->is_hidden;
+    return !command->action->is_hidden;
 }
 
 const char *cli_command_verb(const struct cli_command *command, const char *first)
@@ -211,14 +211,9 @@ const struct cli_command *cli_command_meant(const struct cli_command *commands, 
     if (exact != NULL || second == NULL) {
         return exact;
     }
-    /* `candidates list` may name a pipeline, but no kind of `drill` is called "ls". */
-    if (noun == NULL ||
-        (bare != NULL && bare->action->arity.most > 0 && strcmp(first, noun->name) != 0)) {
+    if (noun == NULL) {
         return bare;
     }
     aliased = cli_command_named(commands, noun->name, cli_verb_meant(second));
-    if (aliased != NULL && cli_command_is_offered(aliased)) {
-        return aliased;
-    }
-    return bare != NULL && bare->action->arity.most > 0 ? bare : NULL;
+    return aliased != NULL && cli_command_is_offered(aliased) ? aliased : NULL;
 }

@@ -38,7 +38,7 @@ const struct cli_word *cli_noun_meant(const struct cli_command *commands, const 
 /* "list" for "ls", "delete" for "rm", otherwise the word itself. */
 const char *cli_verb_meant(const char *word);
 /* The command that a line with these words runs, or NULL. second: NULL if the line ends, or an
- * option follows. An alias never takes a line that a command of one word accepts. */
+ * option follows. */
 const struct cli_command *cli_command_meant(const struct cli_command *commands, const char *first,
                                             const char *second);
 

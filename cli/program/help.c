@@ -147,31 +147,6 @@ void cli_help_noun(const struct cli_command *commands, const struct cli_word *no
     fprintf(to, "\n`caisson %s VERB --help` shows options and examples.\n", noun->name);
 }
 
-/* A sentence that lists the action's own options, or only the old ones; nothing if there are
- * none. */
-static void print_option_names(const struct cli_action *action, const char *start, bool only_old)
-{
-    size_t column = 0;
-
-    for (const struct cli_option *option = action->options; option != NULL && option->name != NULL;
-         option++) {
-        size_t size = strlen(option->name) + 2; /* With a space, and a comma or a full stop. */
-
-        if (only_old && !option->is_old) {
-            continue;
-        }
-        fputs(column == 0 ? start : ",", stdout);
-        column = column == 0 ? strlen(start) : column;
-        if (column + size > COLUMNS) {
-            printf("\n ");
-            column = 1;
-        }
-        printf(" %s", option->name);
-        column += size;
-    }
-    fputs(column > 0 ? ".\n" : "", stdout);
-}
-
 static void print_wait_default(const struct cli_command *command)
 {
     const struct cli_option *wait = cli_option_find(command->action, "--wait");
@@ -187,11 +162,9 @@ static bool accepts_common(const struct cli_command *command, const char *row,
                            char name[OPTION_NAME_SIZE])
 {
     const char *start = strstr(row, "--");
-    const struct cli_option *option;
 
     snprintf(name, OPTION_NAME_SIZE, "%.*s", (int)strcspn(start, " "), start);
-    option = cli_option_find(command->action, name);
-    return option != NULL && (!option->is_old || command->spelling == CLI_OLD) &&
+    return cli_option_find(command->action, name) != NULL &&
            !cli_usage_describes(command->usage, name);
 }
 
@@ -240,23 +213,12 @@ void cli_help_command(const struct cli_command *command)
 {
     const struct cli_word *single = cli_word_find(cli_single_words, command->name);
 
-    if (command->spelling == CLI_OLD) {
-        printf("Usage: caisson %s ...\n"
-               "\n"
-               "This older command name still works. See `caisson %s --help`.\n",
-               command->name, command->summary);
-        print_option_names(command->action, "Its options:", false);
-        printf("%s%s", command->usage[0] != '\0' ? "\n" : "", command->usage);
-        print_common_options(command);
-        return;
-    }
     printf("caisson %s\n  %s\n", command->name, command->summary);
     if (single != NULL && single->meaning != NULL) {
         printf("  (short for `caisson %s`)\n", single->meaning);
     }
     printf("\n%s", command->usage);
     print_common_options(command);
-    print_option_names(command->action, "\nOlder options that still work:", true);
 }
 
 /* Leave out a final example that only repeats the name of the command. */
@@ -279,5 +241,4 @@ void cli_help_briefly(const struct cli_command *command)
     print_usage_briefly(command);
     print_wait_default(command);
     print_common_option_names(command);
-    print_option_names(command->action, "\nOlder options that still work:", true);
 }

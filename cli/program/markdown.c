@@ -38,8 +38,7 @@ static const char introduction[] =
     "## Nouns\n"
     "\n"
     "The most common commands, such as `serve`, `login` and `promote`, have no noun: see\n"
-    "[Commands of one word](#commands-of-one-word). For the names of earlier versions, see\n"
-    "[Old spellings](#old-spellings).\n";
+    "[Commands of one word](#commands-of-one-word).\n";
 
 static bool is_new_section(const struct cli_word *noun)
 {
@@ -127,31 +126,10 @@ static void print_commands(const struct cli_command *commands)
     }
 }
 
-static void print_old_spellings(const struct cli_command *commands)
-{
-    printf(
-        "\n"
-        "## Old spellings\n"
-        "\n"
-        "These older command names still work. Their `--help` lists their options and exit codes.\n"
-        "They never ask for confirmation. See [Compatibility](compatibility.md).\n"
-        "\n"
-        "| old | today |\n"
-        "|---|---|\n");
-    for (const struct cli_command *command = commands; command->name != NULL; command++) {
-        if (command->spelling == CLI_OLD) {
-            printf("| `%s` | ", command->name);
-            print_link(command->summary);
-            printf(" |\n");
-        }
-    }
-}
-
 void cli_markdown_print(const struct cli_command *commands)
 {
     fputs(introduction, stdout);
     print_contents();
     print_conventions();
     print_commands(commands);
-    print_old_spellings(commands);
 }

@@ -3,7 +3,6 @@
 #include "cli/cli.h"
 #include "cli/login/credential_helper.h"
 #include "cli/options.h"
-#include "cli/output.h"
 #include "cli/program/grammar.h"
 #include "cli/program/help.h"
 #include "cli/program/topics.h"
@@ -30,7 +29,7 @@ static int run_completion(const struct cli_args *args)
 }
 
 const struct cli_command cli_program_commands[] = {
-    {"completion", CLI_NEW, "print a shell completion script",
+    {"completion", "print a shell completion script",
      "Usage: caisson completion SHELL\n"
      "\n"
      "  bash   for the current shell: source <(caisson completion bash)\n"
@@ -53,23 +52,17 @@ static const char *word_at(int argc, char **argv, int i)
     return i < argc && argv[i][0] != '-' ? argv[i] : NULL;
 }
 
-/* A word such as `gc` is a noun and a command, and gets the help of both. */
 static int print_help_of(const char *first, const char *second)
 {
     const struct cli_command *command = cli_command_meant(commands, first, second);
     const struct cli_word *noun = cli_noun_meant(commands, first);
-    bool is_noun = noun != NULL &&
-                   (command != NULL ? strcmp(command->name, noun->name) == 0 : second == NULL);
 
-    if (command == NULL && !is_noun) {
-        return cli_unknown_command(commands, first, second);
-    }
-    if (is_noun) {
-        cli_help_noun(commands, noun, stdout);
-    }
     if (command != NULL) {
-        fputs(is_noun ? "\n" : "", stdout);
         cli_help_command(command);
+    } else if (noun != NULL && second == NULL) {
+        cli_help_noun(commands, noun, stdout);
+    } else {
+        return cli_unknown_command(commands, first, second);
     }
     return CLI_OK;
 }
@@ -153,7 +146,6 @@ static int start(const struct cli_command *command, int argc, char **argv, int n
     memmove(argv + 1 + words, argv + 1, (size_t)n_leading * sizeof *argv);
     argv[words] = last_word;
     cli_environment_clean();
-    cli_output_begin(command->spelling);
     return cli_start(command, argc - words, argv + words);
 }
 

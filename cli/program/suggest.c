@@ -131,7 +131,6 @@ int cli_unknown_command(const struct cli_command *commands, const char *first, c
         cli_help_noun(commands, noun, stderr);
         return CLI_USAGE;
     }
-    /* With "help", since `gc` and `drill` act even without a verb. */
     for (noun = cli_nouns; n == 0 && noun->name != NULL; noun++) {
         if (slips(first, noun->name) != FAR) {
             fprintf(stderr, "Did you mean:\n  caisson help %s\n", noun->name);

@@ -19,7 +19,7 @@
     X(cli_explain_commands) X(cli_promotion_commands) X(cli_promote_commands)                      \
     X(cli_decision_commands) X(cli_stage_commands) X(cli_lockfile_commands)                        \
     X(cli_rollback_commands) X(cli_withdraw_commands) X(cli_hold_commands) X(cli_check_commands)   \
-    X(cli_candidate_commands) X(cli_pipeline_commands) X(cli_stage_report_commands)                \
+    X(cli_candidate_commands) X(cli_stage_report_commands)                                         \
     X(cli_pipelines_commands) X(cli_pipeline_change_commands)                                      \
     X(cli_quota_commands) X(cli_repository_commands)                                               \
     X(cli_cache_commands) X(cli_lease_commands) X(cli_lease_sync_commands) X(cli_replication_commands)                        \

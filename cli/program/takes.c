@@ -194,7 +194,7 @@ static void take_tables(const struct cli_action *action, struct cli_takes *takes
     cli_option_tables(action, tables);
     for (size_t i = 0; tables[i] != NULL; i++) {
         for (const struct cli_option *option = tables[i]; option->name != NULL; option++) {
-            if (option->is_old || cli_option_find(action, option->name) != option) {
+            if (cli_option_find(action, option->name) != option) {
                 continue;
             }
             CHECK(takes->n < CLI_TAKES_MAX);

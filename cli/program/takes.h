@@ -34,7 +34,6 @@ struct cli_takes {
     char words[200]; /* Known arguments, separated by spaces: "handover kill-leader". */
 };
 
-/* Leaves out old options. */
 void cli_takes_read(const struct cli_command *command, struct cli_takes *takes);
 /* Has this text of a --help a row for the option? */
 bool cli_usage_describes(const char *usage, const char *name);

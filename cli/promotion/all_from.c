@@ -369,15 +369,13 @@ static void report_nothing(const struct cli_all_from *all, const json_t *targets
 
 int cli_all_from_confirm(const struct cli_args *args, const json_t *items)
 {
-    struct cli_args asking = *args;
     size_t n = json_array_size(items);
 
-    /* Both spellings ask. A script that reads the output has shown nothing to confirm. */
-    asking.spelling = CLI_NEW;
+    /* A script that reads the output has shown nothing to confirm. */
     if (n == 0 || !prints_text() || isatty(STDOUT_FILENO) != 1) {
         return CLI_OK;
     }
-    return cli_confirm(&asking, CLI_TEXT_OF("Promote %zu image%s?", n, cli_plural((int64_t)n)));
+    return cli_confirm(args, CLI_TEXT_OF("Promote %zu image%s?", n, cli_plural((int64_t)n)));
 }
 
 /* Would a promotion of the items to the stage change nothing? An empty difference does not tell,

@@ -186,10 +186,9 @@ static int run_show(const struct cli_args *args)
     "  --pipeline NAME   only this pipeline; default: all\n"
 
 static const struct cli_option options[] = {CLI_OPTION("--pipeline", given.pipeline), {}};
-static const struct cli_action list_action = {run_list, .options = options};
 
 const struct cli_command cli_candidate_commands[] = {
-    {"candidate list", CLI_NEW, "list the images in a pipeline and their stages",
+    {"candidate list", "list the images in a pipeline and their stages",
      "Usage: caisson candidate list [OPTIONS]\n" PIPELINE_HELP "\n"
      "A candidate is one image or a release set. Its id is derived from its digests,\n"
      "so the id is the same in every stage. A stage shown in brackets has only some of\n"
@@ -197,12 +196,11 @@ const struct cli_command cli_candidate_commands[] = {
      "\n"
      "Example:\n"
      "  caisson candidate list --pipeline shop\n",
-     &list_action},
-    {"candidate show", CLI_KEPT, "show which stages have a candidate's images",
+     CLI_ACTION(run_list, .options = options)},
+    {"candidate show", "show which stages have a candidate's images",
      "Usage: caisson candidate show ID [OPTIONS]\n" PIPELINE_HELP "\nExample:\n"
      "  caisson candidate show 4f53cda18c2b\n",
      CLI_ACTION(run_show, {1, 1, "specify one candidate by its id: see caisson candidate list"},
                 options)},
-    CLI_OLD_SPELLING("candidates", "candidate list", "", &list_action),
     {},
 };

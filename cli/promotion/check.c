@@ -54,10 +54,8 @@ static int report(const struct cli_args *args, const struct cli_image *image)
                                    given.context, "state", given.state, "url", given.url,
                                    "description", given.reason, "ttl", given.lifetime)},
         .name = given.context,
-        .done = args->spelling == CLI_NEW
-                    ? CLI_TEXT_OF("Reported %s for the check %s of %.19s.", given.state,
-                                  given.context, digest)
-                    : CLI_TEXT_OF("%s: %s is %s", digest, given.context, given.state)};
+        .done = CLI_TEXT_OF("Reported %s for the check %s of %.19s.", given.state, given.context,
+                            digest)};
 
     return cli_change(args, &change);
 }
@@ -74,11 +72,6 @@ static int run_create(const struct cli_args *args)
     return code != CLI_OK ? code : report(args, &image);
 }
 
-static int run_list_or_create(const struct cli_args *args)
-{
-    return given.context == NULL && given.state == NULL ? run_list(args) : run_create(args);
-}
-
 #define ONE_IMAGE {1, 1, "specify one image: REPOSITORY:TAG, or its digest"}
 #define REPORT_OPTIONS                                                                             \
     CLI_OPTION("--context", given.context), CLI_OPTION("--state", given.state),                    \
@@ -91,20 +84,13 @@ static const struct cli_option options[] = {
     {},
 };
 
-static const struct cli_option released_options[] = {
-    REPORT_OPTIONS,
-    CLI_OPTION("--description", given.reason),
-    CLI_OPTION("--ttl", given.lifetime),
-    {},
-};
-
 const struct cli_command cli_check_commands[] = {
-    {"check list", CLI_NEW, "list the checks that were reported for an image",
+    {"check list", "list the checks that were reported for an image",
      "Usage: caisson check list IMAGE\n"
      "\nExample:\n"
      "  caisson check list test/shop/web:1.4.2\n",
      CLI_ACTION(run_list, ONE_IMAGE)},
-    {"check create", CLI_NEW, "report the result of a check for an image",
+    {"check create", "report the result of a check for an image",
      "Usage: caisson check create IMAGE --context NAME --state STATE [OPTIONS]\n"
      "\n"
      "  --context NAME   the name of the check, such as e2e\n"
@@ -122,7 +108,5 @@ const struct cli_command cli_check_commands[] = {
      "Example:\n"
      "  caisson check create test/shop/web:1.4.2 --context e2e --state success\n",
      CLI_ACTION(run_create, ONE_IMAGE, options, .changes = true)},
-    CLI_OLD_SPELLING("status-check", "check create", "",
-                     CLI_ACTION(run_list_or_create, ONE_IMAGE, released_options, .changes = true)),
     {},
 };

@@ -336,22 +336,16 @@ static int run_cancel(const struct cli_args *args)
 
 /* --- the commands ----------------------------------------------------------------------------- */
 
-#define REASON_OPTION  CLI_OPTION("--reason", given.reason)
-#define COMMENT_OPTION CLI_OLD_OPTION("--comment", given.reason)
-#define PLAN_OPTION    CLI_OPTION("--plan", given.plan)
-#define ALONE_OPTION   CLI_OPTION("--no-linked", given.is_alone)
-#define GATE_OPTION    CLI_OPTION("--gate", given.gates)
+#define REASON_OPTION CLI_OPTION("--reason", given.reason)
+#define PLAN_OPTION   CLI_OPTION("--plan", given.plan)
+#define ALONE_OPTION  CLI_OPTION("--no-linked", given.is_alone)
+#define GATE_OPTION   CLI_OPTION("--gate", given.gates)
 
 static const struct cli_option vote_options[] = {REASON_OPTION, PLAN_OPTION, ALONE_OPTION, {}};
-static const struct cli_option released_vote_options[] = {
-    REASON_OPTION, PLAN_OPTION, ALONE_OPTION, COMMENT_OPTION, {}};
-static const struct cli_option cancel_options[] = {
-    REASON_OPTION, ALONE_OPTION, COMMENT_OPTION, CLI_OLD_OPTION("--plan", given.plan), {}};
+static const struct cli_option cancel_options[] = {REASON_OPTION, ALONE_OPTION, {}};
 static const struct cli_option override_options[] = {
     GATE_OPTION, CLI_OPTION("--freeze", given.freeze),         REASON_OPTION,
     PLAN_OPTION, CLI_DURATION_OPTION("--for", given.lifetime), {}};
-static const struct cli_option released_override_options[] = {
-    GATE_OPTION, REASON_OPTION, PLAN_OPTION, CLI_OPTION("--ttl", given.lifetime), {}};
 
 #define OVERRIDE_ARITY                                                                             \
     {1, 1, "specify one promotion, the gates with --gate or --freeze, and a reason with --reason"}
@@ -381,22 +375,21 @@ static const struct cli_option released_override_options[] = {
     "  caisson " name " 01KAEXAMP1E000 --reason '" reason "'\n"
 
 const struct cli_command cli_decision_commands[] = {
-    {"promotion approve", CLI_NEW, "approve a promotion",
-     VOTE_HELP("promotion approve", "tests are green"),
+    {"promotion approve", "approve a promotion", VOTE_HELP("promotion approve", "tests are green"),
      CLI_ACTION(run_approve, ONE_PROMOTION, vote_options, .changes = true)},
-    {"approve", CLI_KEPT, "approve a promotion", VOTE_HELP("approve", "tests are green"),
-     CLI_ACTION(run_approve, ONE_PROMOTION, released_vote_options, .changes = true)},
-    {"promotion reject", CLI_NEW, "reject a promotion permanently",
+    {"approve", "approve a promotion", VOTE_HELP("approve", "tests are green"),
+     CLI_ACTION(run_approve, ONE_PROMOTION, vote_options, .changes = true)},
+    {"promotion reject", "reject a promotion permanently",
      VOTE_HELP("promotion reject", "not before Monday"),
      CLI_ACTION(run_reject, ONE_PROMOTION, vote_options, .changes = true)},
-    {"reject", CLI_KEPT, "reject a promotion permanently", VOTE_HELP("reject", "not before Monday"),
-     CLI_ACTION(run_reject, ONE_PROMOTION, released_vote_options, .changes = true)},
-    {"promotion cancel", CLI_KEPT, "cancel a promotion",
+    {"reject", "reject a promotion permanently", VOTE_HELP("reject", "not before Monday"),
+     CLI_ACTION(run_reject, ONE_PROMOTION, vote_options, .changes = true)},
+    {"promotion cancel", "cancel a promotion",
      "Usage: caisson promotion cancel PROMOTION [OPTIONS]\n\n" REASON_HELP ALONE_HELP
          WHICH_HELP LINKED_HELP "\nExample:\n"
      "  caisson promotion cancel 01KAEXAMP1E000 --reason 'wrong build'\n",
      CLI_ACTION(run_cancel, ONE_PROMOTION, cancel_options, .changes = true)},
-    {"promotion override", CLI_NEW, "override gates, together with a second person",
+    {"promotion override", "override gates, together with a second person",
      "Usage: caisson promotion override PROMOTION --gate GATE --reason TEXT [OPTIONS]\n"
      "       caisson promotion override PROMOTION --freeze --reason TEXT [OPTIONS]\n"
      "\n"
@@ -411,8 +404,5 @@ const struct cli_command cli_decision_commands[] = {
      "quarantines, missing copies or moved tags.\n" EXIT_CODES "\nExample:\n"
      "  caisson promotion override 01KAEXAMP1E000 --gate soak --reason INC-1042\n",
      CLI_ACTION(run_override, OVERRIDE_ARITY, override_options, .changes = true)},
-    CLI_OLD_SPELLING(
-        "override", "promotion override", EXIT_CODES,
-        CLI_ACTION(run_override, OVERRIDE_ARITY, released_override_options, .changes = true)),
     {},
 };

@@ -210,12 +210,10 @@ static int freeze(const struct cli_args *args, const char *stage, const char *pi
 
 static int run_create(const struct cli_args *args)
 {
-    const char *stage = args->n == 1 ? args->items[0] : given.stage;
-
-    if (stage == NULL && given.pipeline == NULL && given.repositories == NULL && !given.all) {
+    if (given.stage == NULL && given.pipeline == NULL && given.repositories == NULL && !given.all) {
         return cli_usage(args);
     }
-    return freeze(args, stage, given.pipeline);
+    return freeze(args, given.stage, given.pipeline);
 }
 
 static int run_freeze(const struct cli_args *args)
@@ -462,7 +460,7 @@ static int lift_all(const struct cli_args *args, const json_t *holds)
     json_t *changes = json_array(), *result = json_pack("{s:o}", "changes", changes);
     int code = CLI_OK;
 
-    if (args->spelling == CLI_NEW && json_array_size(holds) > 0) {
+    if (json_array_size(holds) > 0) {
         json_t *released;
 
         code = fetch_released(args, holds, &released);
@@ -513,11 +511,8 @@ static int lift(const struct cli_args *args, const json_t *holds)
     return code;
 }
 
-enum wanted { ANY_HOLD, NO_QUARANTINE, A_QUARANTINE };
-
-/* The end of a freeze must not end a quarantine, nor the other way round, since the id may be a
- * typing error. */
-static int lift_by_id(const struct cli_args *args, const json_t *holds, enum wanted wanted)
+/* The end of a quarantine must not end a freeze, since the id may be a typing error. */
+static int lift_by_id(const struct cli_args *args, const json_t *holds, bool wants_quarantine)
 {
     const char *prefix = args->items[0];
     json_t *matches = cli_id_matches(holds, "id", prefix);
@@ -530,10 +525,9 @@ static int lift_by_id(const struct cli_args *args, const json_t *holds, enum wan
     } else {
         code = cli_id_check(&hold_ids, prefix, matches);
     }
-    if (code == CLI_OK && hold != NULL && wanted != ANY_HOLD &&
-        has(hold, "kind", "quarantine") != (wanted == A_QUARANTINE)) {
-        code = cli_fail(CLI_USAGE, "this is a %s: to lift it, run caisson hold delete %s",
-                        wanted == A_QUARANTINE ? "freeze" : "quarantine", cli_text(hold, "id"));
+    if (code == CLI_OK && hold != NULL && wants_quarantine && !has(hold, "kind", "quarantine")) {
+        code = cli_fail(CLI_USAGE, "this is a freeze: to lift it, run caisson hold delete %s",
+                        cli_text(hold, "id"));
     }
     code = code != CLI_OK ? code : lift(args, matches);
     json_decref(matches);
@@ -542,7 +536,7 @@ static int lift_by_id(const struct cli_args *args, const json_t *holds, enum wan
 
 static int delete_hold(const struct cli_args *args, const json_t *holds)
 {
-    return lift_by_id(args, holds, args->spelling == CLI_NEW ? ANY_HOLD : NO_QUARANTINE);
+    return lift_by_id(args, holds, false);
 }
 
 static int run_delete(const struct cli_args *args)
@@ -672,7 +666,7 @@ static int unquarantine(const struct cli_args *args, const json_t *holds)
     int code = CLI_OK;
 
     if (cli_is_id(text)) {
-        return lift_by_id(args, holds, A_QUARANTINE);
+        return lift_by_id(args, holds, true);
     }
     if (digits_read(bytes_of_string(text), &digits)) {
         snprintf(image.digest, sizeof image.digest, "sha256:" BYTES_FMT, BYTES_ARG(digits));
@@ -828,21 +822,13 @@ static const struct cli_option quarantine_options[] = {
 static const struct cli_option unfreeze_options[] = {PIPELINE_OPTION, REASON_OPTION, {}};
 static const struct cli_option lift_options[] = {REASON_OPTION, {}};
 
-static const struct cli_action list_action = {run_list};
-static const struct cli_action delete_action = {run_delete, ONE_HOLD, lift_options,
-                                                .changes = true};
-static const struct cli_action quarantine_action = {run_quarantine, ONE_IMAGE, quarantine_options,
-                                                    .changes = true};
-static const struct cli_action unquarantine_action = {run_unquarantine, ONE_IMAGE, lift_options,
-                                                      .changes = true};
-
 const struct cli_command cli_hold_commands[] = {
-    {"hold list", CLI_NEW, "list freezes and quarantined images",
-     "Usage: caisson hold list\n\nExample:\n  caisson hold list\n", &list_action},
-    {"hold show", CLI_NEW, "show a freeze or a quarantine",
+    {"hold list", "list freezes and quarantined images",
+     "Usage: caisson hold list\n\nExample:\n  caisson hold list\n", CLI_ACTION(run_list)},
+    {"hold show", "show a freeze or a quarantine",
      "Usage: caisson hold show ID\n\nExample:\n  caisson hold show 01KAEXAMP1E000\n",
      CLI_ACTION(run_show, ONE_HOLD)},
-    {"hold create", CLI_NEW, "block promotions in pipelines or repositories",
+    {"hold create", "block promotions in pipelines or repositories",
      "Usage: caisson hold create --reason TEXT [OPTIONS]\n"
      "\n"
      "  --pipeline NAME      freeze only this pipeline\n"
@@ -855,15 +841,15 @@ const struct cli_command cli_hold_commands[] = {
      "Example:\n"
      "  caisson hold create --pipeline shop --for 4h --reason 'incident 1042'\n",
      CLI_ACTION(run_create, {0, 0, NO_SCOPE}, create_options, .changes = true)},
-    {"hold delete", CLI_NEW, "lift a freeze or a quarantine",
+    {"hold delete", "lift a freeze or a quarantine",
      "Usage: caisson hold delete ID [OPTIONS]\n\n" LIFT_HELP "\n" RELEASE_HELP "\n"
      "Example:\n  caisson hold delete 01KAEXAMP1E000\n",
-     &delete_action},
-    {"stage freeze", CLI_NEW, "block promotions to a stage",
+     CLI_ACTION(run_delete, ONE_HOLD, lift_options, .changes = true)},
+    {"stage freeze", "block promotions to a stage",
      "Usage: caisson stage freeze STAGE --reason TEXT [OPTIONS]\n\n" END_HELP PIPELINE_HELP
      "\nExample:\n  caisson stage freeze prod --for 4h --reason 'incident 1042'\n",
      CLI_ACTION(run_freeze, ONE_STAGE, freeze_options, .changes = true)},
-    {"stage unfreeze", CLI_NEW, "lift the freezes of a stage",
+    {"stage unfreeze", "lift the freezes of a stage",
      "Usage: caisson stage unfreeze STAGE [OPTIONS]\n\n" LIFT_HELP PIPELINE_HELP "\n" RELEASE_HELP
      "Holds with a different scope remain active and are listed, and so does the hold\n"
      "on automatic promotions after a rollback. To lift them, use\n"
@@ -873,7 +859,7 @@ const struct cli_command cli_hold_commands[] = {
      "\n"
      "Example:\n  caisson stage unfreeze prod\n",
      CLI_ACTION(run_unfreeze, ONE_STAGE, unfreeze_options, .changes = true)},
-    {"image quarantine", CLI_NEW, "block an image from promotions, or also from pulls",
+    {"image quarantine", "block an image from promotions, or also from pulls",
      "Usage: caisson image quarantine IMAGE --reason TEXT [OPTIONS]\n"
      "\n"
      "  --block-pull         also block pulls\n"
@@ -884,19 +870,12 @@ const struct cli_command cli_hold_commands[] = {
      "\n"
      "Example:\n"
      "  caisson image quarantine dev/shop/web:1.4.2 --reason CVE-2026-1111\n",
-     &quarantine_action},
-    {"image unquarantine", CLI_NEW, "lift the quarantines of an image",
+     CLI_ACTION(run_quarantine, ONE_IMAGE, quarantine_options, .changes = true)},
+    {"image unquarantine", "lift the quarantines of an image",
      "Usage: caisson image unquarantine IMAGE [OPTIONS]\n\n" LIFT_HELP
      "\nExit codes: 0 lifted, 2 the image is still blocked, by a quarantine that you may\n"
      "not lift, or by one of another digest, such as its index or a layer.\n"
      "\nExample:\n  caisson image unquarantine dev/shop/web:1.4.2\n",
-     &unquarantine_action},
-    CLI_OLD_SPELLING("holds", "hold list", "", &list_action),
-    CLI_OLD_SPELLING("freeze", "stage freeze", "",
-                     CLI_ACTION(run_create, {0, 1, NO_SCOPE, cli_is_pipeline_name}, create_options,
-                                .changes = true)),
-    CLI_OLD_SPELLING("freeze lift", "hold delete", "", &delete_action),
-    CLI_OLD_SPELLING("quarantine", "image quarantine", "", &quarantine_action),
-    CLI_OLD_SPELLING("quarantine lift", "image unquarantine", "", &unquarantine_action),
+     CLI_ACTION(run_unquarantine, ONE_IMAGE, lift_options, .changes = true)},
     {},
 };

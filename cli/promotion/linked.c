@@ -28,7 +28,7 @@ int cli_linked_stages(const struct cli_list *options, json_t **out)
             if (name == NULL) {
                 return cli_fail(CLI_USAGE, "names and texts must be valid UTF-8");
             }
-            /* The released command leaves a single name to the server. */
+            /* For a single name, the server can tell which stages there are. */
             if ((options->n > 1 || strchr(options->items[i], ',') != NULL) &&
                 !cli_is_pipeline_name(json_string_value(name))) {
                 json_decref(name);

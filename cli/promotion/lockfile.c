@@ -44,16 +44,16 @@ static int read_request(const struct cli_args *args, struct lock_request *reques
             return cli_fail(CLI_USAGE, "'%.64s' is not a valid value for this option", values[i]);
         }
     }
-    if (args->spelling == CLI_NEW && is_text && (cli_wants_data() || cli_is_quiet())) {
+    if (is_text && (cli_wants_data() || cli_is_quiet())) {
         return cli_fail(CLI_USAGE, "--format cannot be combined with -o or -q");
     }
-    if (args->spelling == CLI_NEW && given.revision != NULL && given.at != NULL) {
+    if (given.revision != NULL && given.at != NULL) {
         return cli_fail(CLI_USAGE, "specify either --revision or --at, not both");
     }
     if (given.wants_leader && given.tag != NULL) {
         return cli_fail(CLI_USAGE, "specify either --tag or --leading, not both");
     }
-    code = cli_instant_query(args, given.revision, given.at, request->instant);
+    code = cli_instant_query(given.revision, given.at, request->instant);
     return code != CLI_OK
                ? code
                : cli_pipeline_find(args->client, given.pipeline, request->stage, request->pipeline);
@@ -243,10 +243,8 @@ static const struct cli_option options[] = {
     {},
 };
 
-static const struct cli_action action = {run_lock, ONE_STAGE, options};
-
 const struct cli_command cli_lockfile_commands[] = {
-    {"stage lockfile", CLI_NEW, "print a stage's images by digest, for deployment",
+    {"stage lockfile", "print a stage's images by digest, for deployment",
      "Usage: caisson stage lockfile STAGE [OPTIONS]\n"
      "\n"
      "  --format FORMAT   json (the default), env, kustomize or helm\n"
@@ -266,7 +264,6 @@ const struct cli_command cli_lockfile_commands[] = {
      "Examples:\n"
      "  caisson stage lockfile prod --tag stable --strict --format kustomize\n"
      "  caisson stage lockfile prod --leading --format env > images.env\n",
-     &action},
-    CLI_OLD_SPELLING("lock", "stage lockfile", "", &action),
+     CLI_ACTION(run_lock, ONE_STAGE, options)},
     {},
 };

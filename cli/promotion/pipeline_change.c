@@ -222,11 +222,6 @@ int cli_pipeline_show_pending(const struct cli_args *args, const char *revision)
     return run(args, NULL, revision);
 }
 
-static int run_change(const struct cli_args *args)
-{
-    return run(args, NULL, given.revision);
-}
-
 static int run_approve(const struct cli_args *args)
 {
     return run(args, "approve", given.revision);
@@ -237,8 +232,6 @@ static int run_reject(const struct cli_args *args)
     return run(args, "reject", given.revision);
 }
 
-static const struct cli_option show_options[] = {CLI_OPTION("--revision", given.revision), {}};
-
 static const struct cli_option decide_options[] = {
     CLI_OPTION("--revision", given.revision),
     CLI_OPTION("--all", given.is_all),
@@ -246,7 +239,7 @@ static const struct cli_option decide_options[] = {
 };
 
 const struct cli_command cli_pipeline_change_commands[] = {
-    {"pipeline approve", CLI_KEPT, "approve a pending change to a pipeline",
+    {"pipeline approve", "approve a pending change to a pipeline",
      "Usage: caisson pipeline approve NAME [--revision DIGEST | --all]\n"
      "\n"
      "  --revision DIGEST  only this change, from caisson pipeline show --pending\n"
@@ -266,7 +259,7 @@ const struct cli_command cli_pipeline_change_commands[] = {
      "\n"
      "Example:\n  caisson pipeline approve shop --revision sha256:4f1c...\n",
      CLI_ACTION(run_approve, ONE_PIPELINE, decide_options, .changes = true)},
-    {"pipeline reject", CLI_KEPT, "reject a pending change to a pipeline",
+    {"pipeline reject", "reject a pending change to a pipeline",
      "Usage: caisson pipeline reject NAME [--revision DIGEST | --all]\n"
      "\n"
      "  --revision DIGEST  only this change, from caisson pipeline show --pending\n"
@@ -274,7 +267,5 @@ const struct cli_command cli_pipeline_change_commands[] = {
      "\n"
      "Example:\n  caisson pipeline reject shop --revision sha256:4f1c...\n",
      CLI_ACTION(run_reject, ONE_PIPELINE, decide_options, .changes = true)},
-    CLI_OLD_SPELLING("pipeline change", "pipeline show", "",
-                     CLI_ACTION(run_change, ONE_PIPELINE, show_options)),
     {},
 };

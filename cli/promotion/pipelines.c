@@ -44,7 +44,7 @@ static void print_pipelines(const json_t *body)
         {"PIPELINE", "name"},
         {"STAGES", "stages", stages_cell, .in = "document"},
         {"NUMBER", "number", cli_cell_number, .is_minor = true},
-        {"CHANGED", "changed", cli_cell_age, .old_cell = cli_cell_time},
+        {"CHANGED", "changed", cli_cell_age},
         {"BY", "by", .is_minor = true},
         {},
     };
@@ -238,18 +238,18 @@ static int run_delete(const struct cli_args *args)
 }
 
 const struct cli_command cli_pipelines_commands[] = {
-    {"pipeline list", CLI_KEPT, "list pipelines",
+    {"pipeline list", "list pipelines",
      "Usage: caisson pipeline list\n\nExample:\n  caisson pipeline list\n", CLI_ACTION(run_list)},
-    {"pipeline show", CLI_KEPT, "show a pipeline or its pending changes", show_usage,
+    {"pipeline show", "show a pipeline or its pending changes", show_usage,
      CLI_ACTION(run_show, ONE_PIPELINE, show_options)},
-    {"pipeline history", CLI_NEW, "list the versions of a pipeline's document",
+    {"pipeline history", "list the versions of a pipeline's document",
      "Usage: caisson pipeline history NAME\n\nExample:\n  caisson pipeline history shop\n",
      CLI_ACTION(run_history, ONE_PIPELINE)},
-    {"pipeline create", CLI_NEW, "create a pipeline from a file", create_usage,
+    {"pipeline create", "create a pipeline from a file", create_usage,
      CLI_ACTION(run_create, ONE_FILE, file_options, .changes = true)},
-    {"pipeline update", CLI_NEW, "replace a pipeline's document", update_usage,
+    {"pipeline update", "replace a pipeline's document", update_usage,
      CLI_ACTION(run_update, ONE_FILE, file_options, .changes = true)},
-    {"pipeline delete", CLI_NEW, "delete a pipeline, but not its images", delete_usage,
+    {"pipeline delete", "delete a pipeline, but not its images", delete_usage,
      CLI_ACTION(run_delete, ONE_PIPELINE, .changes = true)},
     {},
 };

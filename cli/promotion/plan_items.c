@@ -93,14 +93,6 @@ const json_t *cli_plan_first_item(const json_t *promotion, size_t *others)
 
 /* --- printing --------------------------------------------------------------------------------- */
 
-/* Print a sentence below the table of images. Scripts take all lines before the plan's hash for
- * rows of that table, so they get the sentence on stderr. */
-static void print_below_images(const char *sentence)
-{
-    (void)fflush(stdout);
-    (cli_prints_as_released() ? cli_note : cli_line)("%s", sentence);
-}
-
 /* Say where the item's tags move. Below the table, which has only digests, shows_all is false, and
  * only the channels that move between versions are printed. */
 static void print_tag_moves(const json_t *item, bool shows_all)
@@ -118,7 +110,7 @@ static void print_tag_moves(const json_t *item, bool shows_all)
 
         if (shows_all || (strcmp(move.tag, move.to.version) != 0 &&
                           (move.from.version[0] != '\0' || move.to.version[0] != '\0'))) {
-            print_below_images(cli_tag_move_text(&move, text));
+            cli_line("%s", cli_tag_move_text(&move, text));
         }
     }
 }
@@ -181,7 +173,7 @@ static void print_effects(const json_t *promotion)
         const char *repository = cli_text(effect, "repository");
 
         if (!is_left_out(cli_find(json_object_get(promotion, "items"), "target", repository))) {
-            print_below_images(CLI_TEXT_OF("%s: %s", repository, cli_text(effect, "summary")));
+            cli_line("%s: %s", repository, cli_text(effect, "summary"));
         }
     }
 }

@@ -48,7 +48,7 @@ static int add_image(struct request *request, const char *text)
     int code = cli_image_name(request->client, text, &image);
 
     if (code != CLI_OK) {
-        return cli_image_exit(request->client, text, code);
+        return code;
     }
     if (image.digest[0] == '\0') {
         item = json_pack("{s:s, s:s}", "repo", image.repository, "tag", image.tag);
@@ -239,9 +239,7 @@ static int read_request(const struct cli_args *args, struct request *request)
         return code != CLI_OK ? code : cli_all_from_confirm(args, request->items);
     }
     if (given.candidate != NULL) {
-        code = add_candidate(request);
-        /* `caisson promote` was released with one exit code for all that is wrong with it. */
-        return code != CLI_OK && args->spelling != CLI_NEW ? CLI_USAGE : code;
+        return add_candidate(request);
     }
     code = given.set != NULL ? add_set(request) : add_images(request, args);
     return code != CLI_OK ? code : find_way(request);
@@ -356,8 +354,6 @@ static int run_create(const struct cli_args *args)
         CLI_OPTION("--evidence", given.is_sync)
 
 static const struct cli_option options[] = {OPTIONS, {}};
-static const struct cli_option released_options[] = {
-    OPTIONS, CLI_OLD_OPTION("--key", given.key), CLI_OLD_OPTION("--set", given.set), {}};
 
 #define HELP(name)                                                                                 \
     "Usage: caisson " name " IMAGE... [OPTIONS]\n"                                                 \
@@ -393,9 +389,9 @@ static const struct cli_option released_options[] = {
     "  caisson " name " -f release.yaml --to prod --reason CHG-1042\n"
 
 const struct cli_command cli_promote_commands[] = {
-    {"promotion create", CLI_NEW, "promote images to the next stage", HELP("promotion create"),
+    {"promotion create", "promote images to the next stage", HELP("promotion create"),
      CLI_ACTION(run_create, ARITY, options, .changes = true)},
-    {"promote", CLI_KEPT, "promote images to the next stage", HELP("promote"),
-     CLI_ACTION(run_create, ARITY, released_options, .changes = true)},
+    {"promote", "promote images to the next stage", HELP("promote"),
+     CLI_ACTION(run_create, ARITY, options, .changes = true)},
     {},
 };

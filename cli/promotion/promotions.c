@@ -232,33 +232,6 @@ static void print_list(const json_t *body)
     cli_limited_list(cli_promotion_is_narrow() ? narrow_columns : columns, list, given.limit);
 }
 
-static void target_cell(struct cli_table *table, const json_t *promotion)
-{
-    const json_t *items = json_object_get(promotion, "items");
-    const json_t *withdrawn = json_array_get(json_object_get(promotion, "withdrawn"), 0);
-
-    cli_table_cell(
-        table, "%s%s",
-        cli_text_or(json_array_get(items, 0), "target", cli_text(withdrawn, "repository")),
-        json_array_size(items) > 1 ? ", ..." : "");
-}
-
-/* Scripts count the columns of `caisson promotions`. */
-static void print_released_list(const json_t *body)
-{
-    static const struct cli_column columns[] = {
-        {"PROMOTION", "id"},
-        {"PIPELINE", "pipeline"},
-        {"STAGES", .cell = cli_promotion_stages_cell},
-        {"STATE", "state"},
-        {"IMAGE", .cell = target_cell},
-        {"ASKED BY", "requester", .at_terminal = "REQUESTED BY"},
-        {},
-    };
-
-    cli_limited_list(columns, json_object_get(body, "promotions"), given.limit);
-}
-
 /* Check that the pipeline exists: an empty list would look like good news. */
 static int check_pipeline(const struct cli_client *client, const char *pipeline)
 {
@@ -373,7 +346,7 @@ static int run_list(const struct cli_args *args)
     if (code == CLI_OK && cli_wants_data()) {
         cli_print_data(body);
     } else if (code == CLI_OK) {
-        (args->spelling == CLI_NEW ? print_list : print_released_list)(body);
+        print_list(body);
     }
     code = code != CLI_OK ? code : check_list(args->client, json_object_get(body, "promotions"));
     json_decref(body);
@@ -391,16 +364,10 @@ static int run_list(const struct cli_args *args)
     "  caisson " name " test/shop/web:1.4.2\n"                                                     \
     "  caisson " name " 01KAEXAMP1E000\n"
 
-static const struct cli_action list_action = {
-    run_list, {0, 0, "this command accepts no arguments"}, list_options};
 static const struct cli_action why_action = {run_why, ONE_PROMOTION};
-static const struct cli_action receipt_action = {
-    run_receipt,
-    {1, 1, "specify one promotion by its id: see caisson promotion list"},
-    receipt_options};
 
 const struct cli_command cli_promotion_commands[] = {
-    {"promotion list", CLI_NEW, "list promotions and what they are waiting for",
+    {"promotion list", "list promotions and what they are waiting for",
      "Usage: caisson promotion list [OPTIONS]\n"
      "\n"
      "  --pipeline NAME   list only promotions in this pipeline\n"
@@ -417,16 +384,15 @@ const struct cli_command cli_promotion_commands[] = {
      "Examples:\n"
      "  caisson promotion list --state open\n"
      "  caisson promotion list --stage prod --since 7d\n",
-     &list_action},
-    {"promotion show", CLI_KEPT, "show a promotion with its images and gates",
+     CLI_ACTION(run_list, {0, 0, "this command accepts no arguments"}, list_options)},
+    {"promotion show", "show a promotion with its images and gates",
      "Usage: caisson promotion show PROMOTION\n" WHICH_HELP "\nExample:\n"
      "  caisson promotion show 01KAEXAMP1E000\n",
      CLI_ACTION(run_show, ONE_PROMOTION)},
-    {"promotion why", CLI_NEW, "explain what blocks a promotion and how to fix it",
+    {"promotion why", "explain what blocks a promotion and how to fix it",
      WHY_HELP("promotion why"), &why_action},
-    {"why", CLI_KEPT, "explain what blocks a promotion and how to fix it", WHY_HELP("why"),
-     &why_action},
-    {"promotion receipt", CLI_NEW, "print the signed receipt of a promotion",
+    {"why", "explain what blocks a promotion and how to fix it", WHY_HELP("why"), &why_action},
+    {"promotion receipt", "print the signed receipt of a promotion",
      "Usage: caisson promotion receipt ID [OPTIONS]\n"
      "\n"
      "Prints a DSSE envelope with an in-toto statement about a committed promotion.\n"
@@ -438,8 +404,7 @@ const struct cli_command cli_promotion_commands[] = {
      "\n"
      "Example:\n"
      "  caisson promotion receipt 01KAEXAMP1E000 > receipt.json\n",
-     &receipt_action},
-    CLI_OLD_SPELLING("promotions", "promotion list", "", &list_action),
-    CLI_OLD_SPELLING("receipt", "promotion receipt", "", &receipt_action),
+     CLI_ACTION(run_receipt, {1, 1, "specify one promotion by its id: see caisson promotion list"},
+                receipt_options)},
     {},
 };

@@ -29,7 +29,7 @@
 
 static struct {
     const char *pipeline, *revision, *repository, *reason, *wait, *key;
-    bool deletes_tags;
+    bool deletes_tags, prints_each_part;
 } given;
 
 struct rollback_request {
@@ -374,7 +374,6 @@ void cli_rollback_warn_if_undoing(const json_t *promotion)
 static int delete_kept_tags(struct rollback_request *request, const json_t *plan)
 {
     const json_t *choice = json_object_get(plan, "choice"), *tags = json_object_get(choice, "tags");
-    struct cli_args asking = *request->rollback.args;
     char names[512];
     int code;
 
@@ -387,8 +386,7 @@ static int delete_kept_tags(struct rollback_request *request, const json_t *plan
     cli_join(tags, ", ", names, sizeof names);
     cli_note("%s is withdrawn already, but still has tags to delete: %s",
              CLI_IMAGE_TEXT(&request->image), names);
-    asking.spelling = CLI_NEW;
-    code = cli_confirm(&asking, "Delete these tags?");
+    code = cli_confirm(request->rollback.args, "Delete these tags?");
     return code != CLI_OK ? code : cli_rollback_request(&request->rollback);
 }
 
@@ -498,6 +496,7 @@ static int read_request(const struct cli_args *args, struct rollback_request *re
     if (code != CLI_OK) {
         return code;
     }
+    request->rollback.prints_each_part = given.prints_each_part;
     if (given.repository != NULL && !repository_name_is_valid(bytes_of_string(given.repository))) {
         return cli_fail(
             CLI_USAGE,
@@ -506,24 +505,20 @@ static int read_request(const struct cli_args *args, struct rollback_request *re
     code = find_stage(args, request);
     json_object_set_new(request->rollback.body, "pipeline", json_string(request->pipeline));
     json_object_set_new(request->rollback.body, "to", json_string(request->stage));
-    return code != CLI_OK ? code
-                          : cli_instant_query(args, request->revision, NULL, request->instant);
+    return code != CLI_OK ? code : cli_instant_query(request->revision, NULL, request->instant);
 }
 
-/* Show what moves, and ask if no revision was specified or tags are deleted. No release accepted
- * those command lines, so every spelling may ask. */
+/* Show what moves, and ask if no revision was specified or tags are deleted. */
 static int confirm_revision(const struct cli_args *args, const struct rollback_request *request,
                             const json_t *plan)
 {
     const json_t *repositories = json_object_get(plan, "repositories");
-    struct cli_args asking = *args;
     bool asks;
 
     if (cli_rollback_is_empty(&request->rollback)) {
         return CLI_OK;
     }
-    asking.spelling = CLI_NEW;
-    asks = (given.revision == NULL || given.deletes_tags) && cli_asks(&asking);
+    asks = (given.revision == NULL || given.deletes_tags) && cli_asks(args);
     /* Without a question, the promotion is printed with its moves. */
     show_moves(repositories, json_object_get(releases_of(plan), "restored"), asks);
     if (asks) {
@@ -531,7 +526,7 @@ static int confirm_revision(const struct cli_args *args, const struct rollback_r
     }
     note_consequences(request, releases_of(plan));
     warn_of_findings(repositories);
-    return asks ? cli_confirm(&asking, CLI_TEXT_OF("Roll back to revision %s?", request->revision))
+    return asks ? cli_confirm(args, CLI_TEXT_OF("Roll back to revision %s?", request->revision))
                 : CLI_OK;
 }
 
@@ -604,8 +599,6 @@ static int run_rollback(const struct cli_args *args)
         CLI_OPTION("--delete-tags", given.deletes_tags)
 
 static const struct cli_option options[] = {OPTIONS, {}};
-static const struct cli_option released_options[] = {
-    OPTIONS, CLI_OLD_OPTION("--image", given.repository), CLI_OLD_OPTION("--key", given.key), {}};
 
 #define HELP(name)                                                                                 \
     "Usage: caisson " name " STAGE|REPOSITORY|IMAGE [OPTIONS]\n"                                   \
@@ -635,10 +628,18 @@ static const struct cli_option released_options[] = {
     "  caisson " name " prod/shop/web:1.5.0\n"                                                     \
     "  caisson " name " prod --to-revision 88 --reason 'incident 1042'\n"
 
+/* With -o json, `caisson rollback` prints each promotion of a split rollback as its own document.
+ */
+static int run_short(const struct cli_args *args)
+{
+    given.prints_each_part = true;
+    return run_rollback(args);
+}
+
 const struct cli_command cli_rollback_commands[] = {
-    {"stage rollback", CLI_NEW, "roll back a stage or image to an earlier revision",
-     HELP("stage rollback"), CLI_ACTION(run_rollback, ONE_PLACE, options, .changes = true)},
-    {"rollback", CLI_KEPT, "roll back a stage or image to an earlier revision", HELP("rollback"),
-     CLI_ACTION(run_rollback, ONE_PLACE, released_options, .changes = true)},
+    {"stage rollback", "roll back a stage or image to an earlier revision", HELP("stage rollback"),
+     CLI_ACTION(run_rollback, ONE_PLACE, options, .changes = true)},
+    {"rollback", "roll back a stage or image to an earlier revision", HELP("rollback"),
+     CLI_ACTION(run_short, ONE_PLACE, options, .changes = true)},
     {},
 };

@@ -232,10 +232,10 @@ static void note_split(const json_t *entries, size_t n_parts)
     }
 }
 
-/* The list for the documents of n parts, or NULL: the released spelling prints one for each. */
+/* The list for the documents of n parts, or NULL if each is printed by itself. */
 static json_t *results_open(const struct cli_rollback *rollback, size_t n)
 {
-    return n > 1 && cli_wants_data() && rollback->args->spelling == CLI_NEW ? json_array() : NULL;
+    return n > 1 && cli_wants_data() && !rollback->prints_each_part ? json_array() : NULL;
 }
 
 static void results_close(json_t *results)

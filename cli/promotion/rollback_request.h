@@ -14,6 +14,7 @@ struct cli_rollback {
     json_t *body;    /* The members that all requests share: pipeline, to, and so on. */
     const char *key; /* The idempotency key; NULL: none. */
     uint64_t wait_ms;
+    bool prints_each_part; /* -o json prints a document for each promotion, not one for all. */
     /* Private. */
     json_t *entries; /* {REPOSITORY: [item or entry of "withdraw", ...]} */
     json_t *open;    /* The last entry of each image, by its list and name. */

@@ -140,7 +140,7 @@ static int run_show(const struct cli_args *args)
     if (given.revision != NULL && given.at != NULL) {
         return cli_fail(CLI_USAGE, "specify either --revision or --at, not both");
     }
-    code = cli_instant_query(args, given.revision, given.at, instant);
+    code = cli_instant_query(given.revision, given.at, instant);
     code = code != CLI_OK
                ? code
                : find_pipelines(args->client, args->items[0], NULL, given.revision != NULL, &names);
@@ -257,23 +257,6 @@ static void print_history(const json_t *body)
     print_revisions(columns, body);
 }
 
-/* Scripts count the columns of `caisson history`. */
-static void print_released_history(const json_t *body)
-{
-    const struct cli_column columns[] = {
-        {"REVISION", "revision", cli_cell_number},
-        {"TIME", "time"},
-        {"KIND", "kind"},
-        {"ASKED BY", "requester", .at_terminal = "REQUESTED BY"},
-        {"PROMOTION", "promotion"},
-        {"REASON", "reason"},
-        CLI_PIPELINE_COLUMN,
-        {},
-    };
-
-    print_revisions(columns, body);
-}
-
 /* Keep the newest revisions of all pipelines. No single number says where the rest begins. */
 static void merge_histories(json_t *body, size_t most)
 {
@@ -317,7 +300,7 @@ static int run_history(const struct cli_args *args)
     if (code == CLI_OK && cli_wants_data()) {
         cli_print_data(document);
     } else if (code == CLI_OK) {
-        (args->spelling == CLI_NEW ? print_history : print_released_history)(document);
+        print_history(document);
     }
     json_decref(document);
     json_decref(names);
@@ -387,8 +370,7 @@ static int run_diff(const struct cli_args *args)
     const char *from = args->items[0], *to = args->items[1];
     bool wants_services = given.wants_services || given.repository != NULL ||
                           given.repositories != NULL;
-    bool is_default = args->spelling == CLI_NEW && !given.wants_tags && !cli_wants_data() &&
-                      !cli_is_quiet();
+    bool is_default = !given.wants_tags && !cli_wants_data() && !cli_is_quiet();
     json_t *names;
     int code;
 
@@ -438,21 +420,15 @@ static const struct cli_option diff_options[] = {PIPELINE_OPTION,
 
 #define TWO_STAGES {2, 2, "specify two stages: see caisson stage list", cli_is_pipeline_name}
 
-static const struct cli_action show_action = {
-    run_show, {0, 1, "specify one stage, or none for all", cli_is_pipeline_name}, show_options};
-static const struct cli_action env_action = {run_show, ONE_STAGE, show_options};
-static const struct cli_action history_action = {run_history, ONE_STAGE, history_options};
-static const struct cli_action diff_action = {run_diff, TWO_STAGES, diff_options};
-
 const struct cli_command cli_stage_commands[] = {
-    {"stage list", CLI_NEW, "list the stages of pipelines, with their gates",
+    {"stage list", "list the stages of pipelines, with their gates",
      "Usage: caisson stage list [OPTIONS]\n"
      "\n"
      "  --pipeline NAME   list only the stages of this pipeline\n"
      "\n"
      "Example:\n  caisson stage list\n",
      CLI_ACTION(run_list, .options = options)},
-    {"stage show", CLI_NEW, "show the images of a stage, or the board of all stages",
+    {"stage show", "show the images of a stage, or the board of all stages",
      "Usage: caisson stage show [STAGE] [OPTIONS]\n"
      "\n"
      "  --revision N        show the images at this revision of one pipeline\n"
@@ -468,8 +444,9 @@ const struct cli_command cli_stage_commands[] = {
      "  caisson stage show\n"
      "  caisson stage show prod\n"
      "  caisson stage show prod --at 2026-11-23T18:00:00Z\n",
-     &show_action},
-    {"stage history", CLI_NEW, "list the revisions of a stage, with their images",
+     CLI_ACTION(run_show, {0, 1, "specify one stage, or none for all", cli_is_pipeline_name},
+                show_options)},
+    {"stage history", "list the revisions of a stage, with their images",
      "Usage: caisson stage history STAGE [OPTIONS]\n"
      "\n"
      "  -n, --limit N       the maximum number of revisions to list; default: 50\n"
@@ -479,8 +456,8 @@ const struct cli_command cli_stage_commands[] = {
      "version 1.1.\n"
      "\n"
      "Example:\n  caisson stage history prod -n 10\n",
-     &history_action},
-    {"stage diff", CLI_NEW, "show what a release from one stage to another changes",
+     CLI_ACTION(run_history, ONE_STAGE, history_options)},
+    {"stage diff", "show what a release from one stage to another changes",
      "Usage: caisson stage diff FROM TO [OPTIONS]\n"
      "\n"
      "  --services          list the services whose current release differs, with\n"
@@ -495,9 +472,6 @@ const struct cli_command cli_stage_commands[] = {
      "Examples:\n"
      "  caisson stage diff test prod\n"
      "  caisson stage diff test prod --repository web\n",
-     &diff_action},
-    CLI_OLD_SPELLING("env", "stage show", "", &env_action),
-    CLI_OLD_SPELLING("history", "stage history", "", &history_action),
-    CLI_OLD_SPELLING("diff", "stage diff", "", &diff_action),
+     CLI_ACTION(run_diff, TWO_STAGES, diff_options)},
     {},
 };

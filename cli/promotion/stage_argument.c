@@ -253,14 +253,7 @@ int cli_stage_of(const struct cli_client *client, const char *named, const char 
 
 /* --- the past --------------------------------------------------------------------------------- */
 
-/* Released spellings left it to the server to refuse a word, and so exit with CLI_FAILED. */
-static enum cli_exit exit_of_invalid(const struct cli_args *args, const char *text)
-{
-    return args->spelling != CLI_NEW && cli_is_plain(text, ":", 64) ? CLI_FAILED : CLI_USAGE;
-}
-
-int cli_instant_query(const struct cli_args *args, const char *revision, const char *at,
-                      char query[CLI_INSTANT_MAX])
+int cli_instant_query(const char *revision, const char *at, char query[CLI_INSTANT_MAX])
 {
     struct reason why = {""};
     char utc[CLOCK_TEXT_MAX];
@@ -269,14 +262,13 @@ int cli_instant_query(const struct cli_args *args, const char *revision, const c
     query[0] = '\0';
     if (revision != NULL) {
         if (bytes_to_uint(bytes_of_string(revision), &number) != OK) {
-            return cli_fail(exit_of_invalid(args, revision),
-                            "'%.64s' is not a revision number: see caisson stage history",
-                            revision);
+            return cli_fail(
+                CLI_USAGE, "'%.64s' is not a revision number: see caisson stage history", revision);
         }
         snprintf(query, CLI_INSTANT_MAX, "&revision=%" PRIu64, number);
     } else if (at != NULL) {
         if (instant_parse(bytes_of_string(at), clock_wall_ms(), &number, &why) != OK) {
-            return cli_fail(exit_of_invalid(args, at), "--at: %s", why.text);
+            return cli_fail(CLI_USAGE, "--at: %s", why.text);
         }
         clock_format(number, utc);
         snprintf(query, CLI_INSTANT_MAX, "&at=%s", utc);

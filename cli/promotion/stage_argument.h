@@ -37,7 +37,7 @@ constexpr int CLI_NAME_MAX = PIPELINE_NAME_MAX + 1;
 #define CLI_INSTANT_MAX (sizeof "&revision=" + 20 + CLOCK_TEXT_MAX)
 
 /* --revision or --at, each of which may be NULL, as the end of a query: "&revision=7", or "". */
-[[nodiscard]] int cli_instant_query(const struct cli_args *args, const char *revision,
-                                    const char *at, char query[CLI_INSTANT_MAX]);
+[[nodiscard]] int cli_instant_query(const char *revision, const char *at,
+                                    char query[CLI_INSTANT_MAX]);
 
 #endif

@@ -468,7 +468,7 @@ static const struct cli_option verify_options[] = {
 };
 
 const struct cli_command cli_stage_report_commands[] = {
-    {"stage report", CLI_NEW, "export the releases of a period as signed evidence",
+    {"stage report", "export the releases of a period as signed evidence",
      "Usage: caisson stage report STAGE --since TIME [OPTIONS]\n"
      "\n"
      "  --since TIME         the start: a date in UTC, a time, or a duration ago\n"
@@ -490,7 +490,7 @@ const struct cli_command cli_stage_report_commands[] = {
      "Example:\n"
      "  caisson stage report prod --since 2026-11-01 --file prod.json --html prod.html\n",
      CLI_ACTION(run_report, ONE_STAGE, report_options)},
-    {"stage verify", CLI_NEW, "verify a stage's report or a receipt, offline",
+    {"stage verify", "verify a stage's report or a receipt, offline",
      "Usage: caisson stage verify FILE --public-key FILE [OPTIONS]\n"
      "\n"
      "  --public-key FILE    the output of `caisson signing-key show`; add --all to\n"

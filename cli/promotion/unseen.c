@@ -17,15 +17,6 @@
 
 constexpr int EARLIER_MAX = 50; /* The promotions of a repository and stage that are examined. */
 
-/* Released commands ask this question too, although they ask no other. */
-static struct cli_args as_new_command(const struct cli_args *args)
-{
-    struct cli_args copy = *args;
-
-    copy.spelling = CLI_NEW;
-    return copy;
-}
-
 static bool has_reader(const struct cli_args *args)
 {
     return cli_asks(args) && isatty(STDOUT_FILENO) == 1 && !cli_wants_data() && !cli_is_quiet();
@@ -122,11 +113,9 @@ static int find_replaced(const struct cli_args *args, struct search *search)
 
 int cli_unseen_confirm_warning(const struct cli_args *args, const json_t *promotions)
 {
-    const struct cli_args asking = as_new_command(args);
-
-    for (size_t i = 0; i < json_array_size(promotions) && has_reader(&asking); i++) {
+    for (size_t i = 0; i < json_array_size(promotions) && has_reader(args); i++) {
         if (cli_promotion_warning(json_array_get(promotions, i)) != NULL) {
-            return cli_confirm(&asking, "Do you want to approve despite the warning above?");
+            return cli_confirm(args, "Do you want to approve despite the warning above?");
         }
     }
     return CLI_OK;
@@ -135,12 +124,11 @@ int cli_unseen_confirm_warning(const struct cli_args *args, const json_t *promot
 int cli_unseen_confirm_promotion(const struct cli_args *args, const json_t *promotion,
                                  const char *verb)
 {
-    const struct cli_args asking = as_new_command(args);
     const char *id = cli_text(promotion, "id");
     struct search search = {.promotion = promotion};
     int code;
 
-    if (!has_reader(&asking)) {
+    if (!has_reader(args)) {
         return CLI_OK;
     }
     code = find_replaced(args, &search);
@@ -157,20 +145,19 @@ int cli_unseen_confirm_promotion(const struct cli_args *args, const json_t *prom
     } else {
         return CLI_OK;
     }
-    return cli_confirm(&asking, CLI_TEXT_OF("Do you want to %s the plan shown above?", verb));
+    return cli_confirm(args, CLI_TEXT_OF("Do you want to %s the plan shown above?", verb));
 }
 
 /* --- changes of a pipeline -------------------------------------------------------------------- */
 
 int cli_unseen_confirm_change(const struct cli_args *args, const json_t *change, const char *verb)
 {
-    const struct cli_args asking = as_new_command(args);
     const json_t *replaces = json_object_get(change, "replaces_earlier");
 
-    if (!has_reader(&asking) || json_is_false(replaces)) {
+    if (!has_reader(args) || json_is_false(replaces)) {
         return CLI_OK;
     }
     cli_line("This change %s taken the place of an earlier proposal.",
              json_is_true(replaces) ? "has" : "may have");
-    return cli_confirm(&asking, CLI_TEXT_OF("Do you want to %s the change shown above?", verb));
+    return cli_confirm(args, CLI_TEXT_OF("Do you want to %s the change shown above?", verb));
 }

@@ -225,7 +225,7 @@ static const struct cli_option options[] = {
     CLI_OPTION("--idempotency-key", given.key),      {}};
 
 const struct cli_command cli_withdraw_commands[] = {
-    {"image withdraw", CLI_NEW, "take a release out of a stage, or retire a service",
+    {"image withdraw", "take a release out of a stage, or retire a service",
      "Usage: caisson image withdraw IMAGE [OPTIONS]\n"
      "       caisson image withdraw REPOSITORY --delete-tags [OPTIONS]\n"
      "\n"

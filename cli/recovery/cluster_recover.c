@@ -27,7 +27,7 @@
 
 static struct {
     const char *directory, *address, *ttl, *before;
-    bool is_check, is_forced;
+    bool is_forced;
 } given;
 
 static const char *const usage =
@@ -240,20 +240,15 @@ static int recover(struct cluster_recovery *recovery)
 }
 
 static const struct cli_option options[] = {
-    CLI_OPTION("--data-dir", given.directory),
-    CLI_OLD_OPTION("--check", given.is_check),
-    CLI_OPTION("--address", given.address),
-    CLI_OPTION("--before", given.before),
-    CLI_OPTION("--force", given.is_forced),
-    CLI_DURATION_OPTION("--token-ttl", given.ttl),
-    {},
+    CLI_OPTION("--data-dir", given.directory),     CLI_OPTION("--address", given.address),
+    CLI_OPTION("--before", given.before),          CLI_OPTION("--force", given.is_forced),
+    CLI_DURATION_OPTION("--token-ttl", given.ttl), {},
 };
 
 static int run_recover(const struct cli_args *args)
 {
-    struct cluster_recovery recovery = {.directory = given.directory,
-                                        .is_forced = given.is_forced,
-                                        .is_check = given.is_check || args->is_dry_run};
+    struct cluster_recovery recovery = {
+        .directory = given.directory, .is_forced = given.is_forced, .is_check = args->is_dry_run};
     struct reason why = {""};
     char host[HOST_MAX];
 
@@ -278,7 +273,7 @@ static int run_recover(const struct cli_args *args)
 }
 
 const struct cli_command cli_recover_commands[] = {
-    {"cluster recover", CLI_KEPT, "create a new cluster after the loss of most nodes", usage,
+    {"cluster recover", "create a new cluster after the loss of most nodes", usage,
      CLI_ACTION(run_recover, .options = options, .is_standalone = true, .changes = true)},
     {},
 };

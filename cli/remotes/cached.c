@@ -20,7 +20,7 @@
 
 static struct {
     const char *reason;
-    bool is_allowed, is_lifted, lists_gone, lists_refused;
+    bool lists_gone, lists_refused;
 } given;
 
 /* An image of a remote. */
@@ -224,11 +224,6 @@ static int run_tags(const struct cli_args *args)
 
 /* --- block, unblock --------------------------------------------------------------------------- */
 
-static void print_drops(const json_t *body)
-{
-    remote_print_blocked(json_object_get(body, "drops"));
-}
-
 /* The text after the last '@', or all of it. */
 static const char *digest_part(const char *image)
 {
@@ -310,22 +305,6 @@ static int run_unblock(const struct cli_args *args)
     return code;
 }
 
-static int run_drop(const struct cli_args *args)
-{
-    const char *digest;
-
-    if (args->n == 1) {
-        return cli_get(args->client, CLI_PATH(REMOTE_PATH "/drops", args->items[0]), print_drops);
-    }
-    digest = digest_part(args->items[1]);
-    if (strlen(digest) > 140 ||
-        digest[strspn(digest, "abcdefghijklmnopqrstuvwxyz0123456789:")] != '\0') {
-        return cli_fail(CLI_USAGE, "%s has no digest: use the form library/nginx@sha256:...",
-                        args->items[1]);
-    }
-    return (given.is_allowed ? unblock : block)(args, args->items[0], digest);
-}
-
 /* --- freeze, unfreeze ------------------------------------------------------------------------- */
 
 static int run_unfreeze(const struct cli_args *args)
@@ -347,9 +326,6 @@ static int run_freeze(const struct cli_args *args)
         .name = name,
         .done = CLI_TEXT_OF("The tags of %s are frozen, and no longer move.", name)};
 
-    if (given.is_lifted) {
-        return run_unfreeze(args);
-    }
     change.call.body = reason_body();
     return change.call.body != NULL ? cli_change(args, &change) : CLI_USAGE;
 }
@@ -362,13 +338,10 @@ static const struct cli_option tags_options[] = {CLI_OPTION("--deleted-upstream"
                                                  CLI_OPTION("--refused", given.lists_refused),
                                                  {}};
 static const struct cli_option block_options[] = {CLI_OPTION("--reason", given.reason), {}};
-static const struct cli_option drop_options[] = {
-    CLI_OPTION("--reason", given.reason), CLI_OPTION("--allow", given.is_allowed), {}};
-static const struct cli_option freeze_options[] = {
-    CLI_OPTION("--reason", given.reason), CLI_OLD_OPTION("--lift", given.is_lifted), {}};
+static const struct cli_option freeze_options[] = {CLI_OPTION("--reason", given.reason), {}};
 
 const struct cli_command cli_cached_commands[] = {
-    {"remote test", CLI_NEW, "test a pull from the upstream registry",
+    {"remote test", "test a pull from the upstream registry",
      "Usage: caisson remote test NAME/REPOSITORY[:TAG]\n"
      "\n"
      "Tests each step of a pull (login, tag, manifest, content and signatures) on\n"
@@ -378,7 +351,7 @@ const struct cli_command cli_cached_commands[] = {
      "\n"
      "Example:\n  caisson remote test hub/library/nginx\n",
      CLI_ACTION(run_test, ONE_IMAGE)},
-    {"remote refresh", CLI_KEPT, "check a tag at the upstream registry now",
+    {"remote refresh", "check a tag at the upstream registry now",
      "Usage: caisson remote refresh NAME/REPOSITORY[:TAG]\n"
      "\n"
      "Without a refresh, a cached tag is used for the duration set with --fresh, or\n"
@@ -386,7 +359,7 @@ const struct cli_command cli_cached_commands[] = {
      "\n"
      "Example:\n  caisson remote refresh hub/library/nginx:1.27\n",
      CLI_ACTION(run_refresh, ONE_IMAGE, .changes = true)},
-    {"remote tags", CLI_NEW, "list rejected pulls, or tags deleted upstream",
+    {"remote tags", "list rejected pulls, or tags deleted upstream",
      "Usage: caisson remote tags NAME [OPTIONS]\n"
      "\n"
      "  --deleted-upstream   tags that were deleted upstream; the cluster serves them\n"
@@ -397,7 +370,7 @@ const struct cli_command cli_cached_commands[] = {
      "\n"
      "Example:\n  caisson remote tags hub --deleted-upstream\n",
      CLI_ACTION(run_tags, ONE_REMOTE, tags_options)},
-    {"remote block", CLI_NEW, "remove an image from a remote, and block it",
+    {"remote block", "remove an image from a remote, and block it",
      "Usage: caisson remote block NAME/IMAGE [OPTIONS]\n"
      "       caisson remote block NAME DIGEST [OPTIONS]\n"
      "\n"
@@ -409,7 +382,7 @@ const struct cli_command cli_cached_commands[] = {
      "Example:\n"
      "  caisson remote block hub/library/nginx:1.27 --reason 'has a backdoor'\n",
      CLI_ACTION(run_block, ONE_IMAGE, block_options, .changes = true)},
-    {"remote unblock", CLI_NEW, "let a remote serve a blocked digest again",
+    {"remote unblock", "let a remote serve a blocked digest again",
      "Usage: caisson remote unblock NAME DIGEST\n"
      "\n"
      "`caisson remote show` lists the blocked digests; a prefix is enough.\n"
@@ -417,7 +390,7 @@ const struct cli_command cli_cached_commands[] = {
      "Example:\n  caisson remote unblock hub 6af7c1\n",
      CLI_ACTION(run_unblock, {1, 2, "specify a remote and one of its blocked digests"},
                 .changes = true)},
-    {"remote freeze", CLI_KEPT, "stop the tags of a remote from moving",
+    {"remote freeze", "stop the tags of a remote from moving",
      "Usage: caisson remote freeze NAME [OPTIONS]\n"
      "\n"
      "  --reason TEXT   a reason to display in `caisson remote show`\n"
@@ -426,18 +399,8 @@ const struct cli_command cli_cached_commands[] = {
      "\n"
      "Example:\n  caisson remote freeze hub --reason 'attack on the official images'\n",
      CLI_ACTION(run_freeze, ONE_REMOTE, freeze_options, .changes = true)},
-    {"remote unfreeze", CLI_NEW, "let a remote's tags follow the upstream again",
+    {"remote unfreeze", "let a remote's tags follow the upstream again",
      "Usage: caisson remote unfreeze NAME\n\nExample:\n  caisson remote unfreeze hub\n",
      CLI_ACTION(run_unfreeze, ONE_REMOTE, .changes = true)},
-    CLI_OLD_SPELLING("remote check", "remote test", "The exit code is 1 if a step failed.\n",
-                     CLI_ACTION(run_test, ONE_IMAGE)),
-    CLI_OLD_SPELLING("remote gone", "remote tags", "", CLI_ACTION(run_gone, ONE_REMOTE)),
-    CLI_OLD_SPELLING("remote wanted", "remote tags", "", CLI_ACTION(run_wanted, ONE_REMOTE)),
-    CLI_OLD_SPELLING(
-        "remote drop", "remote block", "",
-        CLI_ACTION(run_drop,
-                   {1, 2, "specify a remote and a digest, such as library/nginx@sha256:...",
-                    remote_is_name},
-                   drop_options, .changes = true)),
     {},
 };

@@ -165,10 +165,9 @@ static bool is_engine(const char *name)
     return find_engine(name) != NULL;
 }
 
-/* The old spelling has always printed the plain text, and scripts write that to a file. */
 static void print_lines(const struct cli_args *args, json_t *lines)
 {
-    if (cli_wants_data() && args->spelling == CLI_NEW) {
+    if (cli_wants_data()) {
         json_t *document = json_pack("{s:s, s:O}", "engine", args->items[0], "lines", lines);
 
         cli_print_data(document);
@@ -209,11 +208,8 @@ static int run(const struct cli_args *args)
     return code;
 }
 
-static const struct cli_action action = {
-    run, {1, 1, "specify containerd, docker, podman, cri-o or buildkit", is_engine}};
-
 const struct cli_command cli_mirror_config_commands[] = {
-    {"remote client-config", CLI_NEW, "print the mirror settings for a container engine",
+    {"remote client-config", "print the mirror settings for a container engine",
      "Usage: caisson remote client-config ENGINE\n"
      "\n"
      "ENGINE is containerd, docker, podman, cri-o or buildkit. Set --server to a\n"
@@ -223,7 +219,6 @@ const struct cli_command cli_mirror_config_commands[] = {
      "\n"
      "Example:\n"
      "  caisson remote client-config containerd --server https://registry.example.com\n",
-     &action},
-    CLI_OLD_SPELLING("remote mirror-config", "remote client-config", "", &action),
+     CLI_ACTION(run, {1, 1, "specify containerd, docker, podman, cri-o or buildkit", is_engine})},
     {},
 };

@@ -31,8 +31,6 @@ static struct {
     const char *upstream, *preset, *credentials, *fresh, *rate, *copies, *direct, *offline;
     const char *unused, *bytes, *gone;
     struct edit_list serves, auth_hosts, fixed, allow, deny;
-    const char *file;
-    struct cli_list set;
 } given;
 
 /* --- showing ---------------------------------------------------------------------------------- */
@@ -123,7 +121,7 @@ static void print_remote(const json_t *remote)
         {"FIXED", "fixed", cli_cell_list},
         {"ALLOW", "allow", cli_cell_list},
         {"DENY", "deny", cli_cell_list},
-        {"RATE", "rate", rate_cell, .old_cell = cli_cell_number},
+        {"RATE", "rate", rate_cell},
         {"COPIES", "copies", cli_cell_number},
         {"DIRECT", "direct", cli_cell_yes},
         {"OFFLINE", "offline", cli_cell_yes},
@@ -136,7 +134,7 @@ static void print_remote(const json_t *remote)
         {"TROUBLE", "trouble", .in = "state", .at_terminal = "PROBLEM"},
         {"BARRED", "barred", .in = "state", .at_terminal = "BLOCKED"},
         {"ANSWERED", "answered", cli_cell_age, .in = "state", .absent = "",
-         .old_cell = cli_cell_time, .at_terminal = "LAST RESPONSE"},
+         .at_terminal = "LAST RESPONSE"},
         {"PULLS LEFT", "limit_remaining", cli_cell_number, .in = "state", .absent = ""},
         {"TAGS", "tags", cli_cell_number, .in = "state"},
         {"SIZE", "bytes", cli_cell_size, .in = "state"},
@@ -197,49 +195,14 @@ static const struct edit_member members[] = {
     {},
 };
 
-/* Set an option such as "direct=false" or "keep.unused=90d". true, false, numbers and lists are
- * read as JSON, anything else as text. False: after a message. */
-static bool set_other(json_t *body, const char *assignment)
-{
-    const char *equals = strchr(assignment, '='), *dot = strchr(assignment, '.');
-    json_t *object = body, *value;
-    char key[64];
-
-    if (equals == NULL || equals == assignment) {
-        (void)cli_fail(CLI_USAGE, "--set %.100s: use the form KEY=VALUE, such as direct=false",
-                       assignment);
-        return false;
-    }
-    if (dot != NULL && dot < equals) {
-        snprintf(key, sizeof key, "%.*s", (int)(dot - assignment), assignment);
-        if (!json_is_object(json_object_get(body, key))) {
-            json_object_set_new(body, key, json_object());
-        }
-        object = json_object_get(body, key);
-        assignment = dot + 1;
-    }
-    snprintf(key, sizeof key, "%.*s", (int)(equals - assignment), assignment);
-    value = json_loads(equals + 1, JSON_DECODE_ANY, NULL);
-    if (!json_is_boolean(value) && !json_is_integer(value) && !json_is_array(value)) {
-        json_decref(value);
-        value = json_string(equals + 1);
-    }
-    json_object_set_new(object, key, value);
-    return true;
-}
-
 /* If the upstream changes to another registry, drop the old login and the hosts that may receive
  * it. */
-static void forget_login(json_t *body, const char *new_preset)
+static void forget_login(json_t *body)
 {
-    const struct preset *preset = new_preset != NULL ? preset_find(new_preset) : NULL;
-    const char *upstream = given.upstream != NULL ? given.upstream
-                           : preset != NULL       ? preset->upstream
-                                                  : NULL;
-    const char *old = cli_text(body, "upstream"); /* "": a file that leaves it to the option. */
+    const char *upstream = given.upstream;
 
-    if (upstream == NULL || old[0] == '\0' || json_object_get(body, "credentials") == NULL ||
-        location_is_same_origin(upstream, old)) {
+    if (upstream == NULL || json_object_get(body, "credentials") == NULL ||
+        location_is_same_origin(upstream, cli_text(body, "upstream"))) {
         return;
     }
     if (given.credentials == NULL) {
@@ -251,18 +214,13 @@ static void forget_login(json_t *body, const char *new_preset)
     json_object_del(body, "auth_hosts");
 }
 
-/* new_preset: one that names the registry, too; NULL: none. */
-static void forget_registry(json_t *body, const char *new_preset)
+static void forget_registry(json_t *body)
 {
-    forget_login(body, new_preset);
+    forget_login(body);
     /* A preset and its hosts belong to one registry. */
-    if ((given.upstream != NULL && strcmp(given.upstream, cli_text(body, "upstream")) != 0) ||
-        new_preset != NULL) {
+    if (given.upstream != NULL && strcmp(given.upstream, cli_text(body, "upstream")) != 0) {
         json_object_del(body, "preset");
         json_object_del(body, "serves");
-    }
-    if (new_preset != NULL && given.upstream == NULL) {
-        json_object_del(body, "upstream");
     }
 }
 
@@ -281,38 +239,23 @@ void remote_warn_of_logins(const json_t *remote)
     cli_note("  caisson access grant anonymous 'pull:%s/**'", name);
 }
 
-static void print_put(const json_t *answer)
-{
-    cli_line("%s/... is %s", cli_text(answer, "name"), cli_text(answer, "upstream"));
-    remote_warn_of_logins(answer);
-}
-
 static void prepare_delete(struct setting_call *call)
 {
     call->change.call.timeout_ms = REMOTE_LONG_MS;
-    edit_done(call, "%s %s and its images.",
-              call->args->spelling == CLI_NEW ? "Deleted the remote" : "removed", call->name);
+    edit_done(call, "Deleted the remote %s and its images.", call->name);
 }
 
 static int prepare(struct setting_call *call)
 {
     json_t *body = call->change.call.body;
-    int code;
 
     if (call->verb == SETTING_DELETE) {
         prepare_delete(call);
         return CLI_OK;
     }
-    if (given.file == NULL) {
-        json_object_del(edit_keep(call), "state"); /* All other members are settings. */
-    }
-    forget_registry(body, call->verb == SETTING_PUT ? given.preset : NULL);
-    code = edit_apply(call, members);
-    for (size_t i = 0; i < given.set.n && code == CLI_OK; i++) {
-        code = set_other(body, given.set.items[i]) ? CLI_OK : CLI_USAGE;
-    }
-    call->change.print = call->verb == SETTING_PUT && !cli_is_quiet() ? print_put : NULL;
-    return code;
+    json_object_del(edit_keep(call), "state"); /* All other members are settings. */
+    forget_registry(body);
+    return edit_apply(call, members);
 }
 
 static const struct cli_setting remote = {"remote", REMOTES_PATH, .prepare = prepare};
@@ -335,22 +278,6 @@ static int run_update(const struct cli_args *args)
     int code = cli_setting_update(args);
 
     return given.upstream != NULL ? suggest_test(args, code) : code;
-}
-
-static int run_put(const struct cli_args *args)
-{
-    json_t *file = given.file != NULL ? config_file_as("remote", given.file) : NULL;
-    const char *name = args->n == 1 ? args->items[0] : cli_text(file, "remote");
-
-    if (file == NULL && (given.file != NULL || args->n == 0)) {
-        return given.file != NULL ? CLI_USAGE : cli_usage(args);
-    }
-    if (!remote_is_name(name)) {
-        json_decref(file);
-        return cli_fail(CLI_USAGE,
-                        "specify one remote name of lowercase letters, digits, '.', '_' and '-'");
-    }
-    return cli_setting_change(args, SETTING_PUT, name, file);
 }
 
 /* --- the commands ----------------------------------------------------------------------------- */
@@ -398,8 +325,6 @@ static const struct cli_option update_options[] = {
     EDIT_UNSET_OPTION,
     {},
 };
-static const struct cli_option put_options[] = {
-    CLI_OPTION("-f", given.file), FIRST_OPTIONS, LIST_OPTIONS, CLI_OPTION("--set", given.set), {}};
 
 static const char create_usage[] =
     "Usage: caisson remote create NAME [OPTIONS]\n"
@@ -440,25 +365,21 @@ static const char update_usage[] =
     "  caisson remote update hub --add-allow 'grafana/**' --keep-unused 90d\n";
 
 const struct cli_command cli_remote_commands[] = {
-    {"remote list", CLI_KEPT, "list remotes (pull-through caches)",
+    {"remote list", "list remotes (pull-through caches)",
      "Usage: caisson remote list\n\nExample:\n  caisson remote list\n", CLI_ACTION(run_list)},
-    {"remote show", CLI_KEPT, "show a remote's settings, state and blocked digests",
+    {"remote show", "show a remote's settings, state and blocked digests",
      "Usage: caisson remote show NAME\n\nExample:\n  caisson remote show hub\n",
      CLI_SETTING_SHOW(shown, ONE_REMOTE)},
-    {"remote create", CLI_NEW, "create a pull-through cache of another registry", create_usage,
+    {"remote create", "create a pull-through cache of another registry", create_usage,
      CLI_ACTION(run_create, ONE_REMOTE, create_options, .changes = true, .setting = &remote)},
-    {"remote update", CLI_NEW, "change the settings of a remote", update_usage,
+    {"remote update", "change the settings of a remote", update_usage,
      CLI_ACTION(run_update, ONE_REMOTE, update_options, .changes = true, .setting = &remote)},
-    {"remote delete", CLI_NEW, "delete a remote and its cached images",
+    {"remote delete", "delete a remote and its cached images",
      "Usage: caisson remote delete NAME\n"
      "\n"
      "The images cannot be restored. Promoted images remain in their stages.\n"
      "\n"
      "Example:\n  caisson remote delete hub\n",
      CLI_SETTING(delete, remote, ONE_REMOTE)},
-    CLI_OLD_SPELLING("remote put", "remote create", "",
-                     CLI_ACTION(run_put, {0, 1, "specify one remote, or a file with -f"},
-                                put_options, .changes = true, .setting = &remote)),
-    CLI_OLD_SPELLING("remote remove", "remote delete", "", CLI_SETTING(delete, remote, ONE_REMOTE)),
     {},
 };

@@ -12,7 +12,7 @@ static void print_aliases(const json_t *body)
     static const struct cli_column columns[] = {
         {"OLD NAME", "name"},
         {"REPOSITORY", "repository"},
-        {"UNTIL", "until", cli_cell_time, .absent = "-", .old_cell = cli_cell_minute},
+        {"UNTIL", "until", cli_cell_time, .absent = "-"},
         {},
     };
 
@@ -42,22 +42,17 @@ static bool is_plain(const char *text)
     return cli_is_plain(text, "*/", NAME_MAX_SIZE);
 }
 
-static const struct cli_action list_action = {run_list};
-static const struct cli_action delete_action = {
-    run_delete, {1, 1, "specify one alias: see caisson alias list", is_plain}, .changes = true};
-
 const struct cli_command cli_alias_commands[] = {
-    {"alias list", CLI_NEW, "list the old names of renamed repositories",
+    {"alias list", "list the old names of renamed repositories",
      "Usage: caisson alias list\n"
      "\n"
      "`caisson repository rename --for` keeps the old name as an alias.\n"
      "\n"
      "Example:\n  caisson alias list\n",
-     &list_action},
-    {"alias delete", CLI_NEW, "delete an alias, but not its repository",
+     CLI_ACTION(run_list)},
+    {"alias delete", "delete an alias, but not its repository",
      "Usage: caisson alias delete NAME\n\nExample:\n  caisson alias delete dev/web\n",
-     &delete_action},
-    CLI_OLD_SPELLING("repository aliases", "alias list", "", &list_action),
-    CLI_OLD_SPELLING("repository unalias", "alias delete", "", &delete_action),
+     CLI_ACTION(run_delete, {1, 1, "specify one alias: see caisson alias list", is_plain},
+                .changes = true)},
     {},
 };

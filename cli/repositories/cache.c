@@ -88,11 +88,6 @@ static int prepare(struct setting_call *call)
 static const struct cli_setting cache = {
     "cache", PATH, "caches", "repositories", .prepare = prepare, .print = print_cache};
 
-static int run_put(const struct cli_args *args)
-{
-    return given.size != NULL ? cli_setting_put(args) : cli_usage(args);
-}
-
 #define ONE_PATTERN {1, 1, "specify one repository pattern, such as 'cache/**'"}
 #define BYTES_HELP  "  --bytes SIZE   the maximum total size, such as 200GiB\n"
 
@@ -101,12 +96,12 @@ static const struct cli_option create_options[] = {
 static const struct cli_option update_options[] = {CLI_OPTION("--bytes", given.size), {}};
 
 const struct cli_command cli_cache_commands[] = {
-    {"cache list", CLI_KEPT, "list the caches and their sizes",
+    {"cache list", "list the caches and their sizes",
      "Usage: caisson cache list\n\nExample:\n  caisson cache list\n", CLI_ACTION(run_list)},
-    {"cache show", CLI_NEW, "show a cache and its size",
+    {"cache show", "show a cache and its size",
      "Usage: caisson cache show PATTERN\n\nExample:\n  caisson cache show 'cache/**'\n",
      CLI_SETTING_SHOW(cache, ONE_PATTERN)},
-    {"cache create", CLI_NEW, "turn repositories into a build cache",
+    {"cache create", "turn repositories into a build cache",
      "Usage: caisson cache create PATTERN --bytes SIZE [OPTIONS]\n"
      "\n" BYTES_HELP
      "  --force        include existing repositories, whose images may then be deleted\n"
@@ -116,22 +111,17 @@ const struct cli_command cli_cache_commands[] = {
      "\n"
      "Example:\n  caisson cache create 'cache/**' --bytes 200GiB\n",
      CLI_SETTING(create, cache, ONE_PATTERN, create_options)},
-    {"cache update", CLI_NEW, "change the size of a cache",
+    {"cache update", "change the size of a cache",
      "Usage: caisson cache update PATTERN --bytes SIZE\n"
      "\n" BYTES_HELP "\n"
      "Example:\n  caisson cache update 'cache/**' --bytes 500GiB\n",
      CLI_SETTING(update, cache, ONE_PATTERN, update_options)},
-    {"cache delete", CLI_NEW, "turn a cache back into ordinary repositories",
+    {"cache delete", "turn a cache back into ordinary repositories",
      "Usage: caisson cache delete PATTERN\n"
      "\n"
      "The images in the repositories are kept.\n"
      "\n"
      "Example:\n  caisson cache delete 'cache/**'\n",
      CLI_SETTING(delete, cache, ONE_PATTERN)},
-    CLI_OLD_SPELLING("cache put", "cache create", "",
-                     CLI_ACTION(run_put,
-                                {1, 1, "specify a repository pattern, and the size with --bytes"},
-                                create_options, .changes = true, .setting = &cache)),
-    CLI_OLD_SPELLING("cache remove", "cache delete", "", CLI_SETTING(delete, cache, ONE_PATTERN)),
     {},
 };

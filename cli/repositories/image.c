@@ -457,7 +457,7 @@ static int run_search(const struct cli_args *args)
 }
 
 const struct cli_command cli_image_commands[] = {
-    {"image list", CLI_NEW, "list images by repository, stage, CVE or package",
+    {"image list", "list images by repository, stage, CVE or package",
      "Usage: caisson image list [REPOSITORY] [OPTIONS]\n"
      "\n"
      "  --untagged       only images without a tag\n"
@@ -490,7 +490,7 @@ const struct cli_command cli_image_commands[] = {
      "  caisson image list --cve CVE-2026-1111\n",
      CLI_ACTION(run_list, {0, 1, "specify one repository, or use --stage, --cve or --package"},
                 list_options)},
-    {"image delete", CLI_NEW, "delete an image and all its tags",
+    {"image delete", "delete an image and all its tags",
      "Usage: caisson image delete IMAGE\n"
      "\n"
      "IMAGE is REPOSITORY:TAG, REPOSITORY@DIGEST, or a digest that only one repository\n"
@@ -499,7 +499,7 @@ const struct cli_command cli_image_commands[] = {
      "\n"
      "Example:\n  caisson image delete dev/web@4f53cda18c2b\n",
      CLI_ACTION(run_delete, ONE_IMAGE, .changes = true)},
-    {"search", CLI_NEW, "find images by name, tag, digest, commit or CVE",
+    {"search", "find images by name, tag, digest, commit or CVE",
      "Usage: caisson search TEXT\n"
      "\n"
      "TEXT is part of a repository name, the start of a tag, at least 6 digits of a\n"

@@ -294,7 +294,6 @@ static int add_description(const struct cli_client *client, const struct cli_ima
 
 static int run_show(const struct cli_args *args)
 {
-    bool is_old = args->spelling == CLI_OLD; /* Its JSON has no description. */
     struct cli_call call = {.method = "GET"};
     struct cli_image image;
     json_t *about = NULL;
@@ -302,20 +301,16 @@ static int run_show(const struct cli_args *args)
 
     call.path = CLI_PATH("/api/v1/digests/%s", image.digest);
     code = code != CLI_OK ? code : cli_fetch(args->client, &call, &about);
-    if (code == CLI_OK && !is_old) {
-        code = add_description(args->client, &image, about);
-    }
+    code = code != CLI_OK ? code : add_description(args->client, &image, about);
     if (code == CLI_OK) {
-        (cli_wants_data() ? cli_print_data : is_old ? print_places : print_image)(about);
+        (cli_wants_data() ? cli_print_data : print_image)(about);
     }
     json_decref(about);
     return code;
 }
 
-static const struct cli_action show_action = {run_show, ONE_IMAGE};
-
 const struct cli_command cli_image_show_commands[] = {
-    {"image show", CLI_NEW, "show an image, its stages and its evidence",
+    {"image show", "show an image, its stages and its evidence",
      "Usage: caisson image show IMAGE\n"
      "\n"
      "IMAGE is REPOSITORY:TAG, REPOSITORY@DIGEST, or at least six digits of a digest.\n"
@@ -326,7 +321,6 @@ const struct cli_command cli_image_show_commands[] = {
      "Examples:\n"
      "  caisson image show dev/shop/web:1.0\n"
      "  caisson image show 4f53cda18c2b\n",
-     &show_action},
-    CLI_OLD_SPELLING("digest", "image show", "", &show_action),
+     CLI_ACTION(run_show, ONE_IMAGE)},
     {},
 };

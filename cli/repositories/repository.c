@@ -63,9 +63,8 @@ static void print_usage(const json_t *document)
         {"SIZE", "bytes", cli_cell_size, .absent = "-"},
         {"ALONE", "alone", cli_cell_size, .absent = "-", .at_terminal = "UNSHARED"},
         {"TAGS", "tags", cli_cell_number},
-        {"LAST PUSH", "pushed", cli_cell_time, .absent = "-", .old_cell = cli_cell_minute,
-         .is_minor = true},
-        {"LAST PULL", "pulled", cli_cell_time, .absent = "-", .old_cell = cli_cell_minute},
+        {"LAST PUSH", "pushed", cli_cell_time, .absent = "-", .is_minor = true},
+        {"LAST PULL", "pulled", cli_cell_time, .absent = "-"},
         {},
     };
     const json_t *list = json_object_get(document, "repositories");
@@ -115,13 +114,12 @@ static int run_list(const struct cli_args *args)
     const char *pattern = args->n == 1 ? args->items[0] : "";
     const struct cli_call usage = {.method = "GET",
                                    .path = CLI_PATH("/api/v1/usage?repositories=%s", pattern)};
-    bool is_usage = given.is_usage || args->spelling == CLI_OLD;
     json_t *document;
-    int code = is_usage ? cli_fetch(args->client, &usage, &document)
-                        : cli_repositories_fetch(args->client, pattern, &document);
+    int code = given.is_usage ? cli_fetch(args->client, &usage, &document)
+                              : cli_repositories_fetch(args->client, pattern, &document);
 
     if (code == CLI_OK) {
-        cli_list_print(document, is_usage ? print_usage : print_list);
+        cli_list_print(document, given.is_usage ? print_usage : print_list);
     }
     json_decref(document);
     return code;
@@ -267,7 +265,6 @@ static int run_delete(const struct cli_args *args)
 
 static const struct cli_option rename_options[] = {
     CLI_DURATION_OPTION("--for", given.alias_for),
-    CLI_OLD_OPTION("--alias-for", given.alias_for),
     {},
 };
 
@@ -286,7 +283,7 @@ static int run_rename(const struct cli_args *args)
 #define ONE_REPOSITORY {1, 1, "specify one repository: see caisson repository list"}
 
 const struct cli_command cli_repository_commands[] = {
-    {"repository list", CLI_NEW, "list the repositories that you can pull from",
+    {"repository list", "list the repositories that you can pull from",
      "Usage: caisson repository list [PATTERN] [OPTIONS]\n"
      "\n"
      "  --usage   also show the last pull and the unshared size (administrators only).\n"
@@ -298,10 +295,10 @@ const struct cli_command cli_repository_commands[] = {
      "  caisson repository list\n"
      "  caisson repository list 'team-a/**' --usage\n",
      CLI_ACTION(run_list, PATTERN, list_options)},
-    {"repository show", CLI_NEW, "show a repository's size, stage and newest tag",
+    {"repository show", "show a repository's size, stage and newest tag",
      "Usage: caisson repository show REPOSITORY\n\nExample:\n  caisson repository show dev/web\n",
      CLI_ACTION(run_show, ONE_REPOSITORY)},
-    {"repository delete", CLI_NEW, "delete a repository with all its tags and images",
+    {"repository delete", "delete a repository with all its tags and images",
      "Usage: caisson repository delete REPOSITORY\n"
      "\n"
      "You cannot delete a repository that is promotion-only, is read-only, belongs to\n"
@@ -310,7 +307,7 @@ const struct cli_command cli_repository_commands[] = {
      "\n"
      "Example:\n  caisson repository delete dev/old-web\n",
      CLI_ACTION(run_delete, ONE_REPOSITORY, .changes = true)},
-    {"repository rename", CLI_KEPT, "rename a repository",
+    {"repository rename", "rename a repository",
      "Usage: caisson repository rename FROM TO [OPTIONS]\n"
      "\n"
      "  --for DURATION   keep the old name as an alias for this long, such as 90d;\n"
@@ -322,8 +319,5 @@ const struct cli_command cli_repository_commands[] = {
      "Example:\n  caisson repository rename dev/web dev/site --for 90d\n",
      CLI_ACTION(run_rename, {2, 2, "specify the repository and its new name"}, rename_options,
                 .changes = true)},
-    CLI_OLD_SPELLING("usage", "repository list",
-                     "Use its --usage option to get the same columns.\n",
-                     CLI_ACTION(run_list, PATTERN)),
     {},
 };

@@ -23,7 +23,6 @@ constexpr uint64_t DAY_MS = 24 * 3600 * 1000;
 
 static struct {
     const char *since;
-    bool is_list;
 } given;
 
 /* --- what was deleted ------------------------------------------------------------------------- */
@@ -68,49 +67,19 @@ static void print_deleted(const json_t *document)
         {"UNTIL", "until", cli_cell_time},
         {},
     };
-    struct cli_table table;
-    json_t *row, *shown = json_object(); /* The digests shown so far, as keys. */
-    size_t i;
 
-    cli_table_open(&table, columns);
-    json_array_foreach(json_object_get(document, "deleted"), i, row)
-    {
-        cli_table_row(&table, columns, row);
-        json_object_set_new(shown, cli_text(row, "digest"), json_true());
-    }
-    json_array_foreach(json_object_get(document, "untagged"), i, row)
-    {
-        if (json_object_get(shown, cli_text(row, "digest")) != NULL) {
-            continue; /* Its deleted tag is in the list already. */
-        }
-        cli_table_cell(&table, "(untagged)");
-        cli_cell_digest(&table, json_object_get(row, "digest"));
-        cli_cell_time(&table, json_object_get(row, "since"));
-        cli_table_cell(&table, "-");
-        cli_table_cell(&table, "is there");
-        cli_cell_time(&table, json_object_get(row, "until"));
-    }
-    cli_table_print(&table);
-    json_decref(shown);
+    cli_table_list(columns, json_object_get(document, "deleted"));
 }
 
-/* `undelete --list` also has the manifests that are there without a tag. */
 int cli_deleted_list(const struct cli_args *args, const char *repository, const char *since)
 {
-    const struct cli_call call = {.method = "GET",
-                                  .path = CLI_PATH("/api/v1/untagged?repository=%s", repository)};
-    json_t *document, *untagged = NULL;
+    json_t *document;
     int code = fetch_deleted(args->client, repository, since, &document);
 
-    if (code == CLI_OK && args->spelling == CLI_OLD) {
-        code = cli_fetch(args->client, &call, &untagged);
-        json_object_update(document, untagged);
-    }
     if (code == CLI_OK) {
         (cli_wants_data() ? cli_print_data : print_deleted)(document);
     }
     json_decref(document);
-    json_decref(untagged);
     return code;
 }
 
@@ -403,7 +372,7 @@ static int restore_repository(const struct cli_args *args, const char *repositor
                                    : fetch_last_deleted(args->client, repository, &document);
     size_t n_lost = 0, i;
 
-    if (code == CLI_OK && args->spelling == CLI_NEW) {
+    if (code == CLI_OK) {
         code = fetch_deleted(args->client, repository, NULL, &all);
     }
     json_array_foreach(json_object_get(document, "deleted"), i, item)
@@ -422,7 +391,7 @@ static int restore_repository(const struct cli_args *args, const char *repositor
                                 : restore_all(args->client, repository, items);
     }
     note_earlier(repository, all, document);
-    if (code == CLI_OK && n_lost > 0 && args->spelling == CLI_NEW) {
+    if (code == CLI_OK && n_lost > 0) {
         code = cli_fail(CLI_FAILED,
                         "%zu more cannot be restored, because garbage collection removed the "
                         "content: see `caisson tag list %s --deleted`",
@@ -436,33 +405,26 @@ static int restore_repository(const struct cli_args *args, const char *repositor
 
 static int run_restore(const struct cli_args *args)
 {
-    const char *since = given.since != NULL ? given.since : "1d";
     struct cli_image image;
     int code = cli_image_split(args->client, args->items[0], &image);
 
     if (code != CLI_OK) {
-        return cli_image_exit(args->client, args->items[0], code);
+        return code;
     }
     if (image.tag[0] != '\0' || image.digest[0] != '\0') {
-        return given.since != NULL && args->spelling == CLI_NEW
+        return given.since != NULL
                    ? cli_fail(CLI_USAGE, "--since can only be used to restore a whole repository")
                    : restore_one(args, &image);
     }
-    return given.is_list ? cli_deleted_list(args, image.repository, since)
-                         : restore_repository(args, image.repository);
+    return restore_repository(args, image.repository);
 }
 
 static const struct cli_option options[] = {CLI_DURATION_OPTION("--since", given.since), {}};
-static const struct cli_option old_options[] = {
-    CLI_DURATION_OPTION("--since", given.since),
-    CLI_OPTION("--list", given.is_list),
-    {},
-};
 
 #define ONE_NAME {1, 1, "specify a repository, and optionally the tag or digest to restore"}
 
 const struct cli_command cli_tag_restore_commands[] = {
-    {"tag restore", CLI_NEW, "restore deleted tags, images or a repository",
+    {"tag restore", "restore deleted tags, images or a repository",
      "Usage: caisson tag restore REPOSITORY[:TAG|@DIGEST] [OPTIONS]\n"
      "\n"
      "  --since TIME   for a whole repository, restore everything that was deleted\n"
@@ -477,7 +439,5 @@ const struct cli_command cli_tag_restore_commands[] = {
      "  caisson tag restore dev/web:1.0\n"
      "  caisson tag restore dev/web --since 2h\n",
      CLI_ACTION(run_restore, ONE_NAME, options, .changes = true)},
-    CLI_OLD_SPELLING("undelete", "tag restore", "",
-                     CLI_ACTION(run_restore, ONE_NAME, old_options, .changes = true)),
     {},
 };

@@ -19,7 +19,7 @@
 
 static struct {
     const char *image, *lifetime;
-    bool is_never, is_list;
+    bool is_never;
 } given;
 
 /* Read a tag that exists, with its digest. */
@@ -201,7 +201,7 @@ int cli_expiring_list(const struct cli_args *args)
     int code = args->n == 1 ? cli_repository_read(args->client, args->items[0], &name) : CLI_OK;
 
     return code != CLI_OK
-               ? cli_image_exit(args->client, args->items[0], code)
+               ? code
                : cli_get(args->client, CLI_PATH("/api/v1/tag-ends?repository=%s", name.repository),
                          print_ends);
 }
@@ -209,8 +209,6 @@ int cli_expiring_list(const struct cli_args *args)
 static const struct cli_option expire_options[] = {
     CLI_DURATION_OPTION("--for", given.lifetime),
     CLI_OPTION("--never", given.is_never),
-    CLI_OLD_OPTION("--in", given.lifetime),
-    CLI_OLD_OPTION("--list", given.is_list),
     {},
 };
 
@@ -220,18 +218,12 @@ static int run_expire(const struct cli_args *args)
     struct cli_image tag;
     int code;
 
-    if ((given.lifetime != NULL) + given.is_never + given.is_list != 1) {
+    if ((given.lifetime != NULL) == given.is_never) {
         return cli_fail(CLI_USAGE, "specify either --for DURATION or --never");
-    }
-    if (given.is_list) {
-        return cli_expiring_list(args);
-    }
-    if (args->n != 1) {
-        return cli_usage(args);
     }
     code = cli_tag_read(args->client, args->items[0], &tag);
     if (code != CLI_OK) {
-        return cli_image_exit(args->client, args->items[0], code);
+        return code;
     }
     change.name = CLI_IMAGE_TEXT(&tag);
     change.call.path = CLI_PATH("/api/v1/tag-ends?repository=%s&tag=%s", tag.repository, tag.tag);
@@ -248,21 +240,21 @@ static int run_expire(const struct cli_args *args)
 #define IMAGE_OPTION "  --image IMAGE   an image in the same repository, by tag or digest\n"
 
 const struct cli_command cli_tag_commands[] = {
-    {"tag create", CLI_NEW, "add a tag to an image",
+    {"tag create", "add a tag to an image",
      "Usage: caisson tag create REPOSITORY:TAG --image IMAGE\n"
      "\n" IMAGE_OPTION "\n"
      "Creating a tag is treated as a push, so promotion-only stages reject it.\n"
      "\n"
      "Example:\n  caisson tag create dev/web:stable --image dev/web:1.0\n",
      CLI_ACTION(run_create, ONE_TAG, put_options, .changes = true)},
-    {"tag update", CLI_NEW, "move a tag to another image",
+    {"tag update", "move a tag to another image",
      "Usage: caisson tag update REPOSITORY:TAG --image IMAGE\n"
      "\n" IMAGE_OPTION "\n"
      "The previous image is kept. To find it, use `caisson tag history`.\n"
      "\n"
      "Example:\n  caisson tag update dev/web:stable --image dev/web:1.1\n",
      CLI_ACTION(run_update, ONE_TAG, put_options, .changes = true)},
-    {"tag delete", CLI_NEW, "delete tags, but not their images",
+    {"tag delete", "delete tags, but not their images",
      "Usage: caisson tag delete REPOSITORY:TAG...\n"
      "\n"
      "If any tag does not exist or cannot be deleted, no tag is deleted. You can\n"
@@ -272,7 +264,7 @@ const struct cli_command cli_tag_commands[] = {
      "Example:\n  caisson tag delete dev/web:pr-41 dev/web:pr-42\n",
      CLI_ACTION(run_delete, {1, CLI_ANY, "specify tags with their repository, such as dev/web:1.0"},
                 .changes = true)},
-    {"tag expire", CLI_KEPT, "set or cancel the expiry of a tag",
+    {"tag expire", "set or cancel the expiry of a tag",
      "Usage: caisson tag expire REPOSITORY:TAG [OPTIONS]\n"
      "\n"
      "  --for DURATION   delete the tag after this time, such as 14d or 36h\n"
@@ -284,7 +276,7 @@ const struct cli_command cli_tag_commands[] = {
      "`caisson tag list --expiring`.\n"
      "\n"
      "Example:\n  caisson tag expire dev/web:pr-42 --for 14d\n",
-     CLI_ACTION(run_expire, {0, 1, "specify one tag, such as dev/web:pr-42"}, expire_options,
+     CLI_ACTION(run_expire, {1, 1, "specify one tag, such as dev/web:pr-42"}, expire_options,
                 .changes = true)},
     {},
 };

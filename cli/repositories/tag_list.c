@@ -29,7 +29,7 @@ static void print_tags(const json_t *document)
         {"TYPE", "type", .blank = "-", .is_minor = true},
         {"SIZE", "bytes", cli_cell_size, .absent = "-"},
         {"PLATFORMS", "platforms", cli_cell_words, .blank = "-", .is_minor = true},
-        {"SINCE", "since", cli_cell_time, .absent = "-", .old_cell = cli_cell_minute},
+        {"SINCE", "since", cli_cell_time, .absent = "-"},
         {"BY", "by", .is_minor = true},
         {"DIGEST", "digest", cli_cell_digest},
         {},
@@ -178,7 +178,7 @@ static int run_history(const struct cli_args *args)
 }
 
 const struct cli_command cli_tag_list_commands[] = {
-    {"tag list", CLI_KEPT, "list the tags of a repository with their images",
+    {"tag list", "list the tags of a repository with their images",
      "Usage: caisson tag list REPOSITORY [OPTIONS]\n"
      "\n"
      "  --order ORDER   newest (the default), version (the highest first) or name\n"
@@ -195,14 +195,14 @@ const struct cli_command cli_tag_list_commands[] = {
      "  caisson tag list charts/web --order version\n"
      "  caisson tag list dev/shop/web --deleted --since 7d\n",
      CLI_ACTION(run_list, {0, 1, "specify one repository, such as dev/web"}, list_options)},
-    {"tag show", CLI_NEW, "show the image of a tag, and who set it",
+    {"tag show", "show the image of a tag, and who set it",
      "Usage: caisson tag show REPOSITORY:TAG\n"
      "\n"
      "For more about the image, use `caisson image show`.\n"
      "\n"
      "Example:\n  caisson tag show dev/shop/web:latest\n",
      CLI_ACTION(run_show, ONE_TAG)},
-    {"tag history", CLI_KEPT, "show the history of a tag, and who moved it",
+    {"tag history", "show the history of a tag, and who moved it",
      "Usage: caisson tag history REPOSITORY:TAG\n"
      "\n"
      "The newest image is listed first. This also works for deleted tags.\n"

@@ -263,15 +263,6 @@ static int warn_of_removals(struct setting_call *call, struct cli_call request)
     return code;
 }
 
-static void print_put(const json_t *rule)
-{
-    int64_t n = json_member_int(rule, "removes", 0);
-
-    cli_line("%s is active: it removes %" PRId64 " tag%s", cli_text(rule, "retention"), n,
-             cli_plural(n));
-    print_unranked(rule);
-}
-
 static bool is_emptied(const json_t *body, const char *key, const struct edit_list *list)
 {
     return list->removed.n > 0 && json_array_size(json_object_get(body, key)) == 0;
@@ -283,10 +274,6 @@ static int prepare(struct setting_call *call)
     int code;
 
     call->change.call.timeout_ms = SEARCH_MS;
-    if (call->args->spelling != CLI_NEW) {
-        call->change.print = call->verb == SETTING_PUT && !cli_is_quiet() ? print_put : NULL;
-        return CLI_OK;
-    }
     if (call->verb == SETTING_DELETE) {
         request.path = CLI_PATH(PREVIEW_PATH "?without=%s", call->name);
         return warn_of_removals(call, request);
@@ -305,37 +292,6 @@ static int prepare(struct setting_call *call)
 
 static const struct cli_setting retention = {"retention", PATH, .prepare = prepare,
                                              .print = print_rule, .one = "retention rule"};
-
-static int run_put(const struct cli_args *args)
-{
-    json_t *file = config_file_as("retention", args->items[0]);
-    const char *name = cli_text(file, "retention");
-    struct cli_call draft = preview;
-    json_t *warnings;
-    int code;
-
-    if (file == NULL) {
-        return CLI_USAGE;
-    }
-    if (!is_rule_name(name)) {
-        json_decref(file);
-        return cli_fail(CLI_USAGE, "%s: \"retention\" must be the rule's name, such as builds",
-                        args->items[0]);
-    }
-    rule_body_expand(file);
-    if (!args->is_dry_run) {
-        return cli_setting_change(args, SETTING_PUT, name, file);
-    }
-    draft.method = "POST";
-    draft.body = json_incref(file); /* Has the name. */
-    code = list_removals(args->client, draft, name);
-    warnings = cli_preview_warnings(args->client,
-                                    &(struct cli_call){"PUT", CLI_PATH(PATH "/%s", name), file});
-    cli_print_warnings(warnings);
-    json_decref(warnings);
-    json_decref(file);
-    return code;
-}
 
 /* --- run -------------------------------------------------------------------------------------- */
 
@@ -528,16 +484,16 @@ static const char update_usage[] =
     "Example:\n  caisson retention update builds --keep-within 30d --dry-run\n";
 
 const struct cli_command cli_retention_commands[] = {
-    {"retention list", CLI_KEPT, "list the retention rules",
+    {"retention list", "list the retention rules",
      "Usage: caisson retention list\n\nExample:\n  caisson retention list\n", CLI_ACTION(run_list)},
-    {"retention show", CLI_NEW, "show a retention rule",
+    {"retention show", "show a retention rule",
      "Usage: caisson retention show NAME\n\nExample:\n  caisson retention show builds\n",
      CLI_SETTING_SHOW(retention, ONE_RULE)},
-    {"retention create", CLI_NEW, "create a rule for which tags to keep", create_usage,
+    {"retention create", "create a rule for which tags to keep", create_usage,
      CLI_SETTING(create, retention, ONE_RULE, create_options)},
-    {"retention update", CLI_NEW, "change a retention rule", update_usage,
+    {"retention update", "change a retention rule", update_usage,
      CLI_SETTING(update, retention, ONE_RULE, update_options)},
-    {"retention delete", CLI_NEW, "delete a retention rule",
+    {"retention delete", "delete a retention rule",
      "Usage: caisson retention delete NAME\n"
      "\n"
      "A wider rule may then apply to the tags. The command first lists the tags that\n"
@@ -545,7 +501,7 @@ const struct cli_command cli_retention_commands[] = {
      "\n"
      "Example:\n  caisson retention delete builds\n",
      CLI_SETTING(delete, retention, ONE_RULE)},
-    {"retention run", CLI_KEPT, "apply the retention rules now",
+    {"retention run", "apply the retention rules now",
      "Usage: caisson retention run\n"
      "\n"
      "Removes the tags that the rules do not keep, without waiting a few minutes for\n"
@@ -553,7 +509,7 @@ const struct cli_command cli_retention_commands[] = {
      "\n"
      "Example:\n  caisson retention run --dry-run\n",
      CLI_ACTION(run_run, CLI_NONE("run"), .changes = true)},
-    {"retention why", CLI_KEPT, "show which rule keeps or removes a tag, and when",
+    {"retention why", "show which rule keeps or removes a tag, and when",
      "Usage: caisson retention why REPOSITORY:TAG\n"
      "\n"
      "For a tag that was removed, shows when and by what it was removed, and exits\n"
@@ -561,11 +517,5 @@ const struct cli_command cli_retention_commands[] = {
      "\n"
      "Example:\n  caisson retention why dev/web:pr-42\n",
      CLI_ACTION(run_why, {1, 1, "specify one tag, such as dev/web:pr-42"})},
-    CLI_OLD_SPELLING("retention put", "retention create",
-                     "The exit code is 3 if the rule is waiting for approval.\n",
-                     CLI_ACTION(run_put, {1, 1, "specify the file that contains the rule"},
-                                .changes = true, .setting = &retention)),
-    CLI_OLD_SPELLING("retention remove", "retention delete", "",
-                     CLI_SETTING(delete, retention, ONE_RULE)),
     {},
 };

@@ -300,13 +300,13 @@ static int run_create(const struct cli_args *args)
     }
     if (given.name != NULL) {
         return exception_name_check(bytes_of_string(given.name), &why) == OK
-                   ? cli_setting_change(args, SETTING_CREATE, given.name, NULL)
+                   ? cli_setting_change(args, SETTING_CREATE, given.name)
                    : cli_fail(CLI_USAGE, "--name: %s", why.text);
     }
     code = cli_fetch(args->client, &(struct cli_call){.method = "GET", .path = PATH}, &answer);
     if (code == CLI_OK) {
         choose_name(json_object_get(answer, "exceptions"), name);
-        code = cli_setting_change(args, SETTING_CREATE, name, NULL);
+        code = cli_setting_change(args, SETTING_CREATE, name);
     }
     json_decref(answer);
     return code;
@@ -380,7 +380,7 @@ static const struct cli_option update_options[] = {COMMON_OPTIONS, EDIT_UNSET_OP
 #define CHANGE(run, ...) CLI_ACTION(run, __VA_ARGS__, .changes = true, .setting = &exception)
 
 const struct cli_command cli_exception_commands[] = {
-    {"exception list", CLI_NEW, "list the accepted vulnerabilities",
+    {"exception list", "list the accepted vulnerabilities",
      "Usage: caisson exception list\n"
      "\n"
      "Lists the exceptions for the repositories that you may pull from, including\n"
@@ -390,7 +390,7 @@ const struct cli_command cli_exception_commands[] = {
      "Example:\n"
      "  caisson exception list\n",
      CLI_ACTION(run_list)},
-    {"exception show", CLI_NEW, "show an exception with its reason and author",
+    {"exception show", "show an exception with its reason and author",
      "Usage: caisson exception show NAME|CVE\n"
      "\n"
      "You can specify the vulnerability instead of the name if only one exception\n"
@@ -399,11 +399,11 @@ const struct cli_command cli_exception_commands[] = {
      "Example:\n"
      "  caisson exception show CVE-2026-1111\n",
      CLI_ACTION(run_show, ONE_EXCEPTION, .setting = &exception)},
-    {"exception create", CLI_NEW, "accept a vulnerability for a limited time", create_usage,
+    {"exception create", "accept a vulnerability for a limited time", create_usage,
      CHANGE(run_create, {1, 1, ONE_VULNERABILITY}, create_options)},
-    {"exception update", CLI_NEW, "extend or change an exception", update_usage,
+    {"exception update", "extend or change an exception", update_usage,
      CHANGE(run_update, ONE_EXCEPTION, update_options)},
-    {"exception delete", CLI_NEW, "stop accepting a vulnerability",
+    {"exception delete", "stop accepting a vulnerability",
      "Usage: caisson exception delete NAME|CVE\n"
      "\n"
      "Deletes an exception immediately, without a vote. Images that were already\n"

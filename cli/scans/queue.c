@@ -286,7 +286,7 @@ static const struct cli_option list_options[] = {CLI_OPTION("--first", given.fir
 static const struct cli_option run_options[] = {CLI_DURATION_OPTION("--wait", given.wait), {}};
 
 const struct cli_command cli_scan_queue_commands[] = {
-    {"scan list", CLI_NEW, "list the workers, queued images and failed scans",
+    {"scan list", "list the workers, queued images and failed scans",
      "Usage: caisson scan list [--first N]\n"
      "\n"
      "  --first N  list up to N queued images and N failures (default 20, at most 300)\n"
@@ -310,7 +310,7 @@ const struct cli_command cli_scan_queue_commands[] = {
      "Example:\n"
      "  caisson scan list\n",
      CLI_ACTION(run_list, CLI_NONE("scan list"), list_options)},
-    {"scan run", CLI_NEW, "scan an image now and wait for the result",
+    {"scan run", "scan an image now and wait for the result",
      "Usage: caisson scan run IMAGE [--wait DURATION]\n"
      "\n"
      "  --wait DURATION  how long to wait (default 10m); 0 only queues the scan\n"

@@ -25,7 +25,6 @@
 static struct {
     const char *tool, *database, *java_database, *max_age, *key_file, *worker_file, *person, *life;
     struct edit_list repositories;
-    bool is_undone;
 } given;
 
 /* What the steps of one command share. */
@@ -215,14 +214,6 @@ static int run_update(const struct cli_args *args)
     return change_all(args, cli_setting_update);
 }
 
-static int run_ignore(const struct cli_args *args)
-{
-    if (args->n == 0) {
-        return given.is_undone ? cli_usage(args) : run_list(args);
-    }
-    return given.is_undone ? cli_setting_delete(args) : cli_setting_put(args);
-}
-
 /* --- commands --------------------------------------------------------------------------------- */
 
 #define ONE_ACCOUNT CLI_ONE_NAME("user or robot")
@@ -294,21 +285,20 @@ static const struct cli_option create_options[] = {
     COMMON_OPTIONS, CLI_OPTION("--repositories", given.repositories.all), {}};
 static const struct cli_option update_options[] = {
     COMMON_OPTIONS, EDIT_LIST_OPTIONS("repositories", given.repositories), EDIT_UNSET_OPTION, {}};
-static const struct cli_option ignore_options[] = {CLI_OPTION("--undo", given.is_undone), {}};
 
 #define CHANGE(run, ...) CLI_ACTION(run, __VA_ARGS__, .changes = true, .setting = &scanner)
 
 const struct cli_command cli_scanner_commands[] = {
-    {"scanner list", CLI_NEW, "list the scanners and their tools",
+    {"scanner list", "list the scanners and their tools",
      "Usage: caisson scanner list\n\nExample:\n  caisson scanner list\n", CLI_ACTION(run_list)},
-    {"scanner show", CLI_NEW, "show the settings of a scanner",
+    {"scanner show", "show the settings of a scanner",
      "Usage: caisson scanner show ACCOUNT\n\nExample:\n  caisson scanner show trivy\n",
      CLI_SETTING_SHOW(scanner, ONE_ACCOUNT)},
-    {"scanner create", CLI_NEW, "add a vulnerability scanner", create_usage,
+    {"scanner create", "add a vulnerability scanner", create_usage,
      CHANGE(run_create, ONE_ACCOUNT, create_options)},
-    {"scanner update", CLI_NEW, "change the tool, database or key of a scanner", update_usage,
+    {"scanner update", "change the tool, database or key of a scanner", update_usage,
      CHANGE(run_update, ONE_ACCOUNT, update_options)},
-    {"scanner delete", CLI_NEW, "delete a scanner and its results",
+    {"scanner delete", "delete a scanner and its results",
      "Usage: caisson scanner delete ACCOUNT\n"
      "\n"
      "Deletes a scanner and its results. The account is kept, and its pulls are\n"
@@ -317,7 +307,5 @@ const struct cli_command cli_scanner_commands[] = {
      "Example:\n"
      "  caisson scanner delete trivy\n",
      CLI_SETTING(delete, scanner, ONE_ACCOUNT)},
-    CLI_OLD_SPELLING("retention ignore", "scanner create", "",
-                     CHANGE(run_ignore, {0, 1, "specify one user or robot"}, ignore_options)),
     {},
 };

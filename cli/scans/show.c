@@ -220,10 +220,9 @@ static const struct cli_option options[] = {CLI_OPTION("--sbom", given.sbom),
                                             CLI_OPTION("--platform", given.platform),
                                             CLI_OPTION("--scanner", given.scanner),
                                             {}};
-static const struct cli_action show_action = {run_show, {1, 1, "specify one image"}, options};
 
 const struct cli_command cli_scan_show_commands[] = {
-    {"scan show", CLI_NEW, "show an image's vulnerabilities and their fixes",
+    {"scan show", "show an image's vulnerabilities and their fixes",
      "Usage: caisson scan show IMAGE [OPTIONS]\n"
      "\n"
      "  --sbom               print the scanner's package list (CycloneDX) instead\n"
@@ -241,6 +240,6 @@ const struct cli_command cli_scan_show_commands[] = {
      "Examples:\n"
      "  caisson scan show dev/shop/web:1.0\n"
      "  caisson scan show dev/shop/web:1.0 --sbom > web.cdx.json\n",
-     &show_action},
+     CLI_ACTION(run_show, {1, 1, "specify one image"}, options)},
     {},
 };

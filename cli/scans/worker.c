@@ -370,7 +370,7 @@ static const struct cli_option options[] = {
     CLI_OPTION("--config", given.config), CLI_OPTION("--once", given.is_once), {}};
 
 const struct cli_command cli_scan_worker_commands[] = {
-    {"scan worker", CLI_NEW, "scan queued images with Trivy or Grype",
+    {"scan worker", "scan queued images with Trivy or Grype",
      "Usage: caisson scan worker --config FILE [--once]\n"
      "\n"
      "  --config FILE  the file that `caisson scanner create --worker-file` wrote\n"

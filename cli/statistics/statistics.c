@@ -102,7 +102,7 @@ static const struct cli_option show_options[] = {CLI_OPTION("--remote", given.re
                                                  {}};
 
 const struct cli_command cli_statistics_commands[] = {
-    {"statistics show", CLI_NEW, "show storage, pulls and releases over time",
+    {"statistics show", "show storage, pulls and releases over time",
      "Usage: caisson statistics show [--remote NAME | --pipeline NAME] [OPTIONS]\n"
      "\n"
      "  --remote NAME    show the cache hits and misses for a remote's blobs\n"

@@ -346,9 +346,8 @@ static int run_all(struct export *export, const struct cli_args *args)
         error = target_open(&export->client, &export->cluster, &why);
     }
     if (error != OK) {
-        return error == ERROR_INVALID && args->spelling == CLI_NEW
-                   ? cli_fail(CLI_USAGE, "%s", why.text)
-                   : cli_fail_with(error, &why);
+        return error == ERROR_INVALID ? cli_fail(CLI_USAGE, "%s", why.text)
+                                      : cli_fail_with(error, &why);
     }
     export->source = registry_source_on(target_endpoint(export->cluster));
     code = plan(export, args);
@@ -373,15 +372,6 @@ static const struct cli_option options[] = {
     CLI_OPTION("--platform", given.platforms),
     {},
 };
-
-static const struct cli_option old_options[] = {
-    CLI_OPTION("--to", given.to),
-    CLI_OLD_OPTION("--since", given.base),
-    CLI_OPTION("--platform", given.platforms),
-    {},
-};
-
-static_assert(CLI_LIST_MAX <= REMOTE_NAMES_MAX, "all platforms fit");
 
 static int read_platforms(struct remote_names *out)
 {
@@ -478,11 +468,10 @@ static int run_image_export(const struct cli_args *args)
 
 #define NAME_IMAGES "specify what to export, REPOSITORY or REPOSITORY:TAG, and --to FILE"
 
+static_assert(CLI_LIST_MAX <= REMOTE_NAMES_MAX, "all platforms fit");
+
 const struct cli_command cli_export_commands[] = {
-    {"image export", CLI_NEW, "write images to a file, for an air-gapped network", export_usage,
+    {"image export", "write images to a file, for an air-gapped network", export_usage,
      CLI_ACTION(run_image_export, {1, CLI_ANY, NAME_IMAGES}, options, .changes = true)},
-    CLI_OLD_SPELLING(
-        "export", "image export", "",
-        CLI_ACTION(run_export, {1, CLI_ANY, NAME_IMAGES}, old_options, .changes = true)),
     {},
 };

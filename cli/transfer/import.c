@@ -183,27 +183,6 @@ static enum error run_rounds(struct import *import, const struct copy_options *o
     return error;
 }
 
-/* The dry run of the released spelling. */
-static bool shows_only_names(const struct import *import)
-{
-    return import->args->is_dry_run && import->args->spelling != CLI_NEW;
-}
-
-static int show_names(struct import *import)
-{
-    struct plan plan;
-    struct reason why = {""};
-    enum error error = plan_imports(import->source, &import->names, &plan, &why);
-    int code;
-
-    if (error != OK) {
-        return cli_fail_with(error, &why);
-    }
-    code = outcome_print_names(&plan);
-    plan_release(&plan);
-    return code;
-}
-
 /* On stderr, because stdout may be JSON. */
 static void print_adopted(const struct target *target)
 {
@@ -348,12 +327,11 @@ static int run_with_source(struct import *import)
         return cli_fail(CLI_USAGE, "%s", why.text);
     }
     code = import->order.pinned != NULL ? read_pinned(import) : CLI_OK;
-    if (code == CLI_OK && is_unsigned_file(import) && !import->order.is_overwriting &&
-        !shows_only_names(import)) {
+    if (code == CLI_OK && is_unsigned_file(import) && !import->order.is_overwriting) {
         code = signing_key_check_unsigned(import->args->client, import->source->name);
     }
     if (code == CLI_OK) {
-        code = shows_only_names(import) ? show_names(import) : check_and_copy(import);
+        code = check_and_copy(import);
     }
     pinned_release(&import->names.pinned);
     return code;
@@ -384,9 +362,8 @@ static int run(struct import *import)
     }
     error = open_source(import, &why);
     if (error != OK) {
-        return error == ERROR_INVALID && import->args->spelling == CLI_NEW
-                   ? cli_fail(CLI_USAGE, "%s", why.text)
-                   : cli_fail_with(error, &why);
+        return error == ERROR_INVALID ? cli_fail(CLI_USAGE, "%s", why.text)
+                                      : cli_fail_with(error, &why);
     }
     code = run_with_source(import);
     import->source->kind->close(import->source);

@@ -98,7 +98,7 @@ static int run_forget(const struct cli_args *args)
 static const struct cli_option rotate_options[] = {CLI_OPTION("--prepare", given.prepares), {}};
 
 const struct cli_command cli_key_rotation_commands[] = {
-    {"signing-key rotate", CLI_NEW, "replace this cluster's signing key",
+    {"signing-key rotate", "replace this cluster's signing key",
      "Usage: caisson signing-key rotate [--prepare]\n"
      "\n"
      "  --prepare    only create the next key and print its public half, so that\n"
@@ -118,7 +118,7 @@ const struct cli_command cli_key_rotation_commands[] = {
      "  caisson signing-key rotate --prepare > next.pub\n"
      "  caisson signing-key rotate\n",
      CLI_ACTION(run_rotate, .options = rotate_options, .changes = true)},
-    {"signing-key forget", CLI_NEW, "stop trusting this cluster's former signing keys",
+    {"signing-key forget", "stop trusting this cluster's former signing keys",
      "Usage: caisson signing-key forget\n"
      "\n"
      "Deletes the former keys, for example after the loss of a backup. The cluster\n"

@@ -85,9 +85,9 @@ static int run_list(const struct cli_args *args)
     return cli_get(args->client, "/api/v1/signing-keys", print_keys);
 }
 
-static int read_key(const struct setting_call *call, json_t *body)
+static int read_key(const struct setting_call *, json_t *body)
 {
-    const char *file = call->args->n > 1 ? call->args->items[1] : given.file;
+    const char *file = given.file;
     char hex[2 * sizeof(struct signed_key) + 1];
     struct reason why = {""};
     struct signed_key found[SIGNED_KEYS_MAX];
@@ -97,7 +97,7 @@ static int read_key(const struct setting_call *call, json_t *body)
         return cli_fail(CLI_USAGE, "specify the key file: --key-file FILE");
     }
     if (signed_keys_read(file, found, &n, &why) != OK) {
-        return cli_fail(call->args->spelling == CLI_NEW ? CLI_USAGE : CLI_FAILED, "%s", why.text);
+        return cli_fail(CLI_USAGE, "%s", why.text);
     }
     if (n > 1) {
         cli_note("%s has %zu keys, but only the first is used: add each key under its own name",
@@ -180,7 +180,7 @@ static const struct cli_option options[] = {CLI_OPTION("--key-file", given.file)
 static const struct cli_option show_options[] = {CLI_OPTION("--all", given.shows_all), {}};
 
 const struct cli_command cli_signing_key_commands[] = {
-    {"signing-key list", CLI_KEPT, "list the trusted keys of other clusters",
+    {"signing-key list", "list the trusted keys of other clusters",
      "Usage: caisson signing-key list\n"
      "\n"
      "Lists the clusters whose exports can be imported without --trust. While there\n"
@@ -189,7 +189,7 @@ const struct cli_command cli_signing_key_commands[] = {
      "Example:\n"
      "  caisson signing-key list\n",
      CLI_ACTION(run_list)},
-    {"signing-key show", CLI_NEW, "print this cluster's public key, or a trusted one",
+    {"signing-key show", "print this cluster's public key, or a trusted one",
      "Usage: caisson signing-key show [NAME] [--all]\n"
      "\n"
      "  --all    also print the next key, and the former keys that are not forgotten\n"
@@ -202,7 +202,7 @@ const struct cli_command cli_signing_key_commands[] = {
      "Example:\n"
      "  caisson signing-key show > cluster.pub\n",
      CLI_ACTION(run_show, {0, 1, NAME_A_CLUSTER, cli_is_name}, show_options, .setting = &keys)},
-    {"signing-key create", CLI_NEW, "trust the exports of another cluster",
+    {"signing-key create", "trust the exports of another cluster",
      "Usage: caisson signing-key create NAME --key-file FILE\n"
      "\n"
      "  --key-file FILE  the output of `caisson signing-key show` on the other cluster\n"
@@ -213,7 +213,7 @@ const struct cli_command cli_signing_key_commands[] = {
      "Example:\n"
      "  caisson signing-key create headquarters --key-file cluster.pub\n",
      CLI_SETTING(create, keys, {1, 1, NAME_A_CLUSTER, cli_is_name}, options)},
-    {"signing-key update", CLI_NEW, "replace the key of another cluster",
+    {"signing-key update", "replace the key of another cluster",
      "Usage: caisson signing-key update NAME --key-file FILE\n"
      "\n"
      "  --key-file FILE  the output of `caisson signing-key show` on the other cluster\n"
@@ -223,7 +223,7 @@ const struct cli_command cli_signing_key_commands[] = {
      "Example:\n"
      "  caisson signing-key update headquarters --key-file cluster.pub\n",
      CLI_SETTING(update, keys, {1, 1, NAME_A_CLUSTER, cli_is_name}, options)},
-    {"signing-key delete", CLI_NEW, "stop trusting another cluster",
+    {"signing-key delete", "stop trusting another cluster",
      "Usage: caisson signing-key delete NAME\n"
      "\n"
      "Removes the key. Images that were already imported are kept.\n"
@@ -231,12 +231,5 @@ const struct cli_command cli_signing_key_commands[] = {
      "Example:\n"
      "  caisson signing-key delete headquarters\n",
      CLI_SETTING(delete, keys, {1, 1, NAME_A_CLUSTER, cli_is_name})},
-    CLI_OLD_SPELLING("signing-key", "signing-key show", "", CLI_ACTION(run_show)),
-    CLI_OLD_SPELLING(
-        "signing-key add", "signing-key create",
-        "Exports of that cluster can then be imported without --trust.\n",
-        CLI_SETTING(put, keys, {2, 2, NAME_A_CLUSTER ", then the file with its key", cli_is_name})),
-    CLI_OLD_SPELLING("signing-key remove", "signing-key delete", "",
-                     CLI_SETTING(delete, keys, {1, 1, NAME_A_CLUSTER, cli_is_name})),
     {},
 };

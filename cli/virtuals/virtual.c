@@ -19,8 +19,7 @@
 static struct {
     const char *push;
     struct edit_list members, claims;
-    const char *old_members; /* "a,b,c" */
-    struct cli_list old_claims, unclaimed;
+    struct cli_list unclaimed;
 } given;
 
 /* --- claims ----------------------------------------------------------------------------------- */
@@ -126,9 +125,6 @@ static int write_claims(struct setting_call *call, json_t *body)
             json_object_del(claims, member);
         }
     }
-    for (size_t i = 0; i < given.old_claims.n && code == CLI_OK; i++) {
-        code = add_claim(call, claims, given.old_claims.items[i]);
-    }
     for (size_t i = 0; i < given.unclaimed.n && code == CLI_OK; i++) {
         if (!unset_claims(call, claims, bytes_of_string(given.unclaimed.items[i]))) {
             code = cli_fail(CLI_FAILED, "cannot remove the claims of %s: it has none",
@@ -144,29 +140,6 @@ static int write_claims(struct setting_call *call, json_t *body)
 
 /* --- changing --------------------------------------------------------------------------------- */
 
-/* Split "a,b,c" into a list. */
-static json_t *split(const char *text)
-{
-    json_t *list = json_array();
-
-    while (*text != '\0') {
-        size_t size = strcspn(text, ",");
-
-        json_array_append_new(list, json_stringn(text, size));
-        text += size + (text[size] == ',' ? 1 : 0);
-    }
-    return list;
-}
-
-static void print_put(const json_t *reply)
-{
-    char members[1200];
-
-    cli_join(json_object_get(reply, "members"), ", ", members, sizeof members);
-    cli_line("%s/... serves the repositories of %s, in this order", cli_text(reply, "name"),
-             members);
-}
-
 static int prepare(struct setting_call *call)
 {
     static const struct edit_member members[] = {
@@ -180,22 +153,16 @@ static int prepare(struct setting_call *call)
 
     if (call->verb == SETTING_DELETE) {
         call->change.call.timeout_ms = REMOTE_LONG_MS;
-        edit_done(call, "%s %s; its members are kept.",
-                  call->args->spelling == CLI_NEW ? "Deleted the virtual repository" : "removed",
-                  call->name);
+        edit_done(call, "Deleted the virtual repository %s; its members are kept.", call->name);
         return CLI_OK;
     }
     body = edit_keep(call);
     json_object_set_new(body, "claims", claims_as_list(json_object_get(call->current, "claims")));
-    if (given.old_members != NULL) {
-        json_object_set_new(body, "members", split(given.old_members));
-    }
     take_unset_members();
     code = edit_apply(call, members);
     if (code == CLI_OK && json_object_get(body, "members") == NULL) {
-        return cli_fail(CLI_USAGE, "a new virtual repository requires --members A,B,C");
+        return cli_fail(CLI_USAGE, "a new virtual repository requires --member NAME");
     }
-    call->change.print = call->verb == SETTING_PUT && !cli_is_quiet() ? print_put : NULL;
     return code != CLI_OK ? code : write_claims(call, body);
 }
 
@@ -224,15 +191,7 @@ static void print_virtual(const json_t *reply)
     json_t *list, *claim;
     size_t i;
 
-    if (cli_prints_as_released()) {
-        struct cli_table table;
-
-        cli_table_open(&table, virtual_columns);
-        cli_table_row(&table, virtual_columns, reply);
-        cli_table_print(&table);
-    } else {
-        cli_fields_print(virtual_columns, reply);
-    }
+    cli_fields_print(virtual_columns, reply);
     json_object_foreach(json_object_get(reply, "claims"), member, list)
     {
         json_array_foreach(list, i, claim)
@@ -304,23 +263,14 @@ static const struct cli_option update_options[] = {
     EDIT_UNSET_OPTION,
     {},
 };
-static const struct cli_option put_options[] = {
-    CLI_OPTION("--members", given.old_members),
-    CLI_OPTION("--claims", given.old_claims),
-    CLI_OPTION("--push", given.push),
-    {},
-};
-static const struct cli_action why = {
-    run_why,
-    {1, 1, "specify a repository by its virtual name, such as all/acme/web", is_virtual_name}};
 
 const struct cli_command cli_virtual_commands[] = {
-    {"virtual list", CLI_KEPT, "list the virtual repositories",
+    {"virtual list", "list the virtual repositories",
      "Usage: caisson virtual list\n\nExample:\n  caisson virtual list\n", CLI_ACTION(run_list)},
-    {"virtual show", CLI_KEPT, "show the members and claims of a virtual repository",
+    {"virtual show", "show the members and claims of a virtual repository",
      "Usage: caisson virtual show NAME\n\nExample:\n  caisson virtual show all\n",
      CLI_SETTING_SHOW(virtual, ONE_VIRTUAL)},
-    {"virtual create", CLI_NEW, "serve several sources of images under one name",
+    {"virtual create", "serve several sources of images under one name",
      "Usage: caisson virtual create NAME --member MEMBER... [OPTIONS]\n"
      "\n"
      "  --member MEMBER          a remote, or the first component of repository names;\n"
@@ -336,7 +286,7 @@ const struct cli_command cli_virtual_commands[] = {
      "Example:\n"
      "  caisson virtual create all --member apps --member hub --claim 'apps=acme/**'\n",
      CLI_SETTING(create, virtual, ONE_VIRTUAL, create_options)},
-    {"virtual update", CLI_NEW, "change a virtual repository's members or claims",
+    {"virtual update", "change a virtual repository's members or claims",
      "Usage: caisson virtual update NAME [OPTIONS]\n"
      "\n"
      "  --add-member MEMBER             add a member at the end\n"
@@ -351,17 +301,13 @@ const struct cli_command cli_virtual_commands[] = {
      "\n"
      "Example:\n  caisson virtual update all --add-claim apps=library/nginx\n",
      CLI_SETTING(update, virtual, ONE_VIRTUAL, update_options)},
-    {"virtual delete", CLI_NEW, "delete a virtual repository, but not its members",
+    {"virtual delete", "delete a virtual repository, but not its members",
      "Usage: caisson virtual delete NAME\n\nExample:\n  caisson virtual delete all\n",
      CLI_SETTING(delete, virtual, ONE_VIRTUAL)},
-    {"virtual why", CLI_NEW, "show which member a name belongs to, and why",
+    {"virtual why", "show which member a name belongs to, and why",
      "Usage: caisson virtual why NAME/REPOSITORY\n\nExample:\n"
      "  caisson virtual why all/library/nginx\n",
-     &why},
-    CLI_OLD_SPELLING("virtual put", "virtual create", "",
-                     CLI_SETTING(put, virtual, ONE_VIRTUAL, put_options)),
-    CLI_OLD_SPELLING("virtual remove", "virtual delete", "",
-                     CLI_SETTING(delete, virtual, ONE_VIRTUAL)),
-    CLI_OLD_SPELLING("virtual explain", "virtual why", "", &why),
+     CLI_ACTION(run_why, {1, 1, "specify a repository by its virtual name, such as all/acme/web",
+                          is_virtual_name})},
     {},
 };

@@ -1,9 +1,8 @@
 /* The grammar of the command line, checked on every row of the tables of commands: who knows one
  * noun knows them all. A command that fails here needs another name, seldom a longer list. */
 
-#include "base/bytes.h"
-#include "base/plain_text.h"
 #include "cli/cli.h"
+#include "cli/client.h"
 #include "cli/options.h"
 #include "cli/program/grammar.h"
 #include "cli/program/tables.h"
@@ -32,15 +31,16 @@ static const char verbs_that_change[] =
 static const char nouns_of_settings[] =
     ",user,group,robot,directory,issuer,trust,remote,mirror,virtual,retention,quota,cache,"
     "replication,webhook,";
-/* Each has a successor that means the same in every command: --for, --reason, --force. */
+/* Another option means the same in every command: --for, --reason, --force. */
 static const char banned_options[] =
     ",--expires,--ttl,--token-ttl,--in,--alias-for,--comment,--text,--description,--only,--key,"
     "--lose-data,--overwrite,--members,--claims,--check,--lift,--list,--never,";
-/* In `serve`, `tag expire` and `cluster init`, the successors would mislead. */
-static const char kept_options[] = ",--check,--never,--token-ttl,";
+/* Here, --dry-run and --for would mislead. */
+static const char kept_options[] =
+    ",serve --check,tag expire --never,cluster init --token-ttl,cluster recover --token-ttl,backup "
+    "restore --token-ttl,";
 
 static struct cli_command *commands;
-static struct buffer released; /* The facts of the last release, one in each line. */
 static size_t faults;
 
 /* Go on after a fault, so that one run shows all. */
@@ -76,13 +76,6 @@ static const struct cli_command *find(const char *name)
         }
     }
     return NULL;
-}
-
-static bool is_offered(const char *name)
-{
-    const struct cli_command *command = find(name);
-
-    return command != NULL && cli_command_is_offered(command);
 }
 
 /* Its last word, or that of its long form. */
@@ -173,17 +166,14 @@ static void test_cli_tables__options_are_the_same_everywhere(void **)
              option != NULL && option->name != NULL; option++) {
             expect(!is_in(",--dry-run,--yes,-y,--quiet,-q,", option->name), name,
                    "hides the common option", option->name);
-            expect(option->is_old || !is_in(banned_options, option->name) ||
-                       (command->spelling == CLI_KEPT && is_in(kept_options, option->name)),
+            expect(!is_in(banned_options, option->name) ||
+                       is_in(kept_options, CLI_PATH("%s %s", name, option->name)),
                    name, "offers the banned option", option->name);
-            expect(!option->is_old || !cli_usage_describes(command->usage, option->name), name,
-                   "describes the old option", option->name);
         }
     }
     assert_no_faults();
 }
 
-/* Nothing new can escape the rules by calling itself kept or old. */
 static bool help_shows_duration(const char *usage, const char *option)
 {
     static const char *const placeholders[] = {"DURATION", "TIME", "AGE"};
@@ -214,24 +204,6 @@ static void test_cli_tables__rows_and_help_agree_on_durations(void **)
     assert_no_faults();
 }
 
-static void test_cli_tables__only_released_spellings_are_kept_or_old(void **)
-{
-    for (const struct cli_command *command = commands; command->name != NULL; command++) {
-        char line[100];
-        bool is_released;
-
-        snprintf(line, sizeof line, "command %s\n", command->name);
-        /* Scanners came after that release, but before the grammar. */
-        is_released = strstr(buffer_string(&released), line) != NULL ||
-                      strcmp(command->name, "retention ignore") == 0;
-        expect(is_released == (command->spelling != CLI_NEW), command->name,
-               is_released ? "was released, and must not ask" : "was not released", "");
-        expect(command->spelling != CLI_OLD || is_offered(command->summary), command->name,
-               "has no successor", command->summary);
-    }
-    assert_no_faults();
-}
-
 static void test_cli_tables__help_has_one_form_and_fits_a_terminal(void **)
 {
     for (const struct cli_command *command = commands; command->name != NULL; command++) {
@@ -246,12 +218,10 @@ static void test_cli_tables__help_has_one_form_and_fits_a_terminal(void **)
             }
             line += size + 1;
         }
-        if (command->spelling != CLI_OLD) {
-            expect(strlen(command->summary) <= SUMMARY_MAX, name, "has a long summary", "");
-            expect(strncmp(usage, "Usage: caisson ", 15) == 0, name, "has no synopsis", "");
-            expect(strstr(usage, "\nExample") != NULL, name, "has no example", "");
-            expect(strstr(usage, "CLIENT OPTIONS") == NULL, name, "names common options", "");
-        }
+        expect(strlen(command->summary) <= SUMMARY_MAX, name, "has a long summary", "");
+        expect(strncmp(usage, "Usage: caisson ", 15) == 0, name, "has no synopsis", "");
+        expect(strstr(usage, "\nExample") != NULL, name, "has no example", "");
+        expect(strstr(usage, "CLIENT OPTIONS") == NULL, name, "names common options", "");
     }
     assert_no_faults();
 }
@@ -299,7 +269,7 @@ static void check_example(const char *name, const char *text)
     const struct cli_command *command =
         cli_command_meant(commands, words[0], n > 1 && words[1][0] != '-' ? words[1] : NULL);
 
-    if (command == NULL || command->spelling == CLI_OLD) {
+    if (command == NULL) {
         expect(false, name, "has an example of no command:", words[0]);
         return;
     }
@@ -308,7 +278,7 @@ static void check_example(const char *name, const char *text)
 
         if (words[i][0] != '-' || words[i][1] == '\0') {
             arguments++;
-        } else if (option == NULL || option->is_old) {
+        } else if (option == NULL) {
             expect(false, name, "has an example with the option", words[i]);
         } else if (option->kind != CLI_FLAG && strchr(words[i], '=') == NULL) {
             i++;
@@ -335,21 +305,21 @@ static void test_cli_tables__examples_are_valid_command_lines(void **)
 
 /* --- aliases ---------------------------------------------------------------------------------- */
 
-static void test_cli_command_meant__takes_aliases_only_where_they_are_free(void **)
+static void test_cli_command_meant__takes_plurals_and_short_verbs(void **)
 {
     static const char *const lines[][3] = {
         {"repo", "ls", "repository list"},
         {"repositories", "rm", "repository delete"},
         {"aliases", "list", "alias list"},
         {"uploads", "ls", "upload list"},
-        {"uploads", NULL, "uploads"},
-        {"uploads", "cancel", "uploads cancel"},
-        {"gc", NULL, "gc"},
+        {"uploads", NULL, ""},
+        {"uploads", "cancel", ""},
+        {"gc", NULL, ""},
         {"gc", "run", "gc run"},
         {"gc", "rum", ""},
         {"drill", "ls", "drill list"},
-        {"drill", "pause", "drill"},
-        {"freeze", "rm", "freeze"},
+        {"drill", "pause", ""},
+        {"search", "ls", "search"},
         {"users", "add", ""},
         {"user list", NULL, ""},
         {"", "", ""},
@@ -364,17 +334,12 @@ static void test_cli_command_meant__takes_aliases_only_where_they_are_free(void 
 
 static int setup(void **)
 {
-    struct reason why;
-
     commands = cli_commands_join(cli_tables);
-    assert_int_equal(
-        plain_text_read("", "tests/released/6/interface.txt", 1u << 20, &released, &why), OK);
     return 0;
 }
 
 static int teardown(void **)
 {
-    buffer_release(&released);
     free(commands);
     return 0;
 }
@@ -387,10 +352,9 @@ int main(void)
         cmocka_unit_test(test_cli_tables__nouns_of_settings_have_all_five_verbs),
         cmocka_unit_test(test_cli_tables__options_are_the_same_everywhere),
         cmocka_unit_test(test_cli_tables__rows_and_help_agree_on_durations),
-        cmocka_unit_test(test_cli_tables__only_released_spellings_are_kept_or_old),
         cmocka_unit_test(test_cli_tables__help_has_one_form_and_fits_a_terminal),
         cmocka_unit_test(test_cli_tables__examples_are_valid_command_lines),
-        cmocka_unit_test(test_cli_command_meant__takes_aliases_only_where_they_are_free),
+        cmocka_unit_test(test_cli_command_meant__takes_plurals_and_short_verbs),
     };
 
     return cmocka_run_group_tests(tests, setup, teardown);
