@@ -7,7 +7,6 @@
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
-#include "cli/options.h"
 #include "cli/report.h"
 #include "store/catalog/name.h"
 #include "store/catalog/repositories/digests.h"

@@ -5,7 +5,6 @@
 #include "cli/config/setting.h"
 #include "cli/grants.h"
 #include "cli/options.h"
-#include "cli/output.h"
 #include "cli/table.h"
 
 /* `caisson group ...`: groups of people and robots that share grants. */
@@ -88,11 +87,11 @@ static const char create_usage[] =
     "  caisson group create web --member alice --grant 'developer:dev/web/**'\n"
     "  caisson group create ops --directory 'corp:CN=Ops,DC=example,DC=com'\n";
 
-#define CREATE_OPTIONS                                                                             \
-    CLI_OPTION("--member", given.members.all), CLI_OPTION("--grant", given.grants.all),            \
-        CLI_OPTION("--directory", given.outside.all), CLI_OPTION("--claim", given.outside.all)
-
-static const struct cli_option create_options[] = {CREATE_OPTIONS, {}};
+static const struct cli_option create_options[] = {CLI_OPTION("--member", given.members.all),
+                                                   CLI_OPTION("--grant", given.grants.all),
+                                                   CLI_OPTION("--directory", given.outside.all),
+                                                   CLI_OPTION("--claim", given.outside.all),
+                                                   {}};
 
 static const char update_usage[] =
     "Usage: caisson group update NAME [OPTIONS]\n"

@@ -6,7 +6,6 @@
 #include "cli/config/setting.h"
 #include "cli/input.h"
 #include "cli/options.h"
-#include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
 
@@ -43,7 +42,7 @@ static const struct edit_member members[] = {
 
 /* --- the setting ------------------------------------------------------------------------------ */
 
-static int read_issuer(const struct setting_call *call, json_t *body)
+static int read_issuer(const struct setting_call *, json_t *body)
 {
     if ((given.secret_file != NULL && !cli_add_secret(body, "client_secret", given.secret_file)) ||
         (given.device_secret_file != NULL &&

@@ -1,6 +1,5 @@
 #include "base/bytes.h"
 #include "base/json.h"
-#include "cli/access/losses.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
@@ -101,7 +100,6 @@ static int prepare_rule(struct setting_call *call)
     edit_keep_members(call, members);
     code = edit_apply(call, members);
     if (call->verb != SETTING_UPDATE) {
-        losses_of_lists(call);
         return code;
     }
     if (given.fewer_claims.n > 0) { /* The body keeps all claims that were not named. */

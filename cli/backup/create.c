@@ -24,7 +24,6 @@
 #include "cli/backup/state_inventory.h"
 #include "cli/cli.h"
 #include "cli/client.h"
-#include "cli/options.h"
 #include "cli/output.h"
 #include "cli/parallel.h"
 #include "cli/progress.h"

@@ -1,7 +1,6 @@
 /* `caisson backup list`, `show` and `delete`. */
 
 #include "base/error.h"
-#include "base/json.h"
 #include "cli/backup/backup.h"
 #include "cli/backup/backup_source.h"
 #include "cli/backup/backup_store.h"

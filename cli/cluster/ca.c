@@ -1,10 +1,7 @@
 #include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
-#include "cli/options.h"
 #include "cli/table.h"
-
-#include <string.h>
 
 /* `caisson ca`: the CA for connections between members, and the keys replaced with it. */
 

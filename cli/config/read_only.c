@@ -5,7 +5,6 @@
 #include "cli/config/edit.h"
 #include "cli/config/setting.h"
 #include "cli/filtered_list.h"
-#include "cli/options.h"
 #include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
@@ -71,9 +70,22 @@ static const struct cli_setting read_only = {
     "read-only",          PATH, "read_only", "repositories", .prepare = prepare, .print = print_one,
     .is_in_no_file = true};
 
+static void print_rest(const json_t *answer)
+{
+    if (json_array_size(json_object_get(answer, "read_only")) > 0) {
+        cli_line("Still read-only:");
+        print_all(answer);
+    }
+}
+
+/* Each pattern is switched on and off separately, so others may remain. */
 static int run_delete(const struct cli_args *args)
 {
-    return switch_off(args, args->items[0]);
+    int code = cli_setting_delete(args);
+
+    return code != CLI_OK || cli_wants_data() || cli_is_quiet() || args->is_dry_run
+               ? code
+               : cli_get(args->client, PATH, print_rest);
 }
 
 #define ONE_PATTERN {1, 1, "specify one repository pattern, such as 'dev/**', or '**' for all"}

@@ -648,15 +648,16 @@ static int prepare(struct setting_call *call)
 static const struct cli_setting gc = {"gc", PATH, .find = find, .prepare = prepare,
                                       .print = print_settings};
 
-#define OPTIONS                                                                                    \
-    CLI_DURATION_OPTION("--lease", given.grace),                                                   \
-        CLI_DURATION_OPTION("--untagged", given.untagged),                                         \
-        CLI_OPTION("--repositories", given.glob), CLI_OPTION("--force", given.is_forced),          \
-        CLI_DURATION_OPTION("--audit", given.audit),                                               \
-        CLI_DURATION_OPTION("--tag-history", given.tag_history),                                   \
-        CLI_DURATION_OPTION("--promotions", given.promotions)
-
-static const struct cli_option update_options[] = {OPTIONS, EDIT_UNSET_OPTION, {}};
+static const struct cli_option update_options[] = {
+    CLI_DURATION_OPTION("--lease", given.grace),
+    CLI_DURATION_OPTION("--untagged", given.untagged),
+    CLI_OPTION("--repositories", given.glob),
+    CLI_OPTION("--force", given.is_forced),
+    CLI_DURATION_OPTION("--audit", given.audit),
+    CLI_DURATION_OPTION("--tag-history", given.tag_history),
+    CLI_DURATION_OPTION("--promotions", given.promotions),
+    EDIT_UNSET_OPTION,
+    {}};
 
 static const char update_usage[] =
     "Usage: caisson gc update [OPTIONS]\n"

@@ -6,7 +6,6 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/config/edit.h"
-#include "cli/config/files.h"
 #include "cli/config/setting.h"
 #include "cli/output.h"
 #include "cli/quantity.h"

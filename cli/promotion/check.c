@@ -73,12 +73,11 @@ static int run_create(const struct cli_args *args)
 }
 
 #define ONE_IMAGE {1, 1, "specify one image: REPOSITORY:TAG, or its digest"}
-#define REPORT_OPTIONS                                                                             \
-    CLI_OPTION("--context", given.context), CLI_OPTION("--state", given.state),                    \
-        CLI_OPTION("--url", given.url)
 
 static const struct cli_option options[] = {
-    REPORT_OPTIONS,
+    CLI_OPTION("--context", given.context),
+    CLI_OPTION("--state", given.state),
+    CLI_OPTION("--url", given.url),
     CLI_OPTION("--reason", given.reason),
     CLI_DURATION_OPTION("--for", given.lifetime),
     {},

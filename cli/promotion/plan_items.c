@@ -1,7 +1,6 @@
 #include "cli/promotion/plan_items.h"
 
 #include "cli/answers.h"
-#include "cli/change.h"
 #include "cli/output.h"
 #include "cli/promotion/promotion.h"
 #include "cli/promotion/tag_move.h"

@@ -343,17 +343,22 @@ static int run_create(const struct cli_args *args)
     {0, CLI_ANY,                                                                                   \
      "specify what to promote: images such as dev/web:1.0, -f FILE, --candidate ID or "            \
      "--all-from STAGE"}
-#define OPTIONS                                                                                    \
-    CLI_OPTION("--to", given.to), CLI_OPTION("--pipeline", given.pipeline),                        \
-        CLI_OPTION("--reason", given.reason), CLI_DURATION_OPTION("--wait", given.wait),           \
-        CLI_OPTION("--idempotency-key", given.key), CLI_OPTION("-f", given.set),                   \
-        CLI_OPTION("--file", given.set), CLI_OPTION("--candidate", given.candidate),               \
-        CLI_OPTION("--answer", given.answers), CLI_OPTION("--tag", given.tags),                    \
-        CLI_OPTION("--all-from", given.all.from), CLI_OPTION("--partial", given.all.is_partial),   \
-        CLI_OPTION("--repositories", given.all.repositories),                                      \
-        CLI_OPTION("--evidence", given.is_sync)
 
-static const struct cli_option options[] = {OPTIONS, {}};
+static const struct cli_option options[] = {CLI_OPTION("--to", given.to),
+                                            CLI_OPTION("--pipeline", given.pipeline),
+                                            CLI_OPTION("--reason", given.reason),
+                                            CLI_DURATION_OPTION("--wait", given.wait),
+                                            CLI_OPTION("--idempotency-key", given.key),
+                                            CLI_OPTION("-f", given.set),
+                                            CLI_OPTION("--file", given.set),
+                                            CLI_OPTION("--candidate", given.candidate),
+                                            CLI_OPTION("--answer", given.answers),
+                                            CLI_OPTION("--tag", given.tags),
+                                            CLI_OPTION("--all-from", given.all.from),
+                                            CLI_OPTION("--partial", given.all.is_partial),
+                                            CLI_OPTION("--repositories", given.all.repositories),
+                                            CLI_OPTION("--evidence", given.is_sync),
+                                            {}};
 
 #define HELP(name)                                                                                 \
     "Usage: caisson " name " IMAGE... [OPTIONS]\n"                                                 \

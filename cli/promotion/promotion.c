@@ -260,7 +260,7 @@ void cli_promotion_image_cell(struct cli_table *table, const json_t *promotion)
     cli_table_cell(table, "%s%s", CLI_PROMOTION_IMAGE(promotion), cli_promotion_mark(promotion));
 }
 
-void cli_promotion_stages_cell(struct cli_table *table, const json_t *promotion)
+static void stages_cell(struct cli_table *table, const json_t *promotion)
 {
     if (is_rollback(promotion)) {
         cli_table_cell(table, "rollback of %s", cli_text(promotion, "to"));
@@ -318,7 +318,7 @@ void cli_promotion_print(const json_t *promotion)
     static const struct cli_column columns[] = {
         {"PROMOTION", "id", .absent = "(dry run)"},
         {"PIPELINE", "pipeline"},
-        {"STAGES", .cell = cli_promotion_stages_cell},
+        {"STAGES", .cell = stages_cell},
         {"STATE", "state"},
         {"ASKED BY", "requester", .at_terminal = "REQUESTED BY"},
         {},

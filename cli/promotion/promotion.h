@@ -54,7 +54,6 @@ const char *cli_leaving_image(const json_t *image, char text[CLI_PROMOTION_TEXT_
 bool cli_promotion_is_narrow(void);
 /* Add a cell with the promotion's first image and its mark, or with its two stages. */
 void cli_promotion_image_cell(struct cli_table *table, const json_t *promotion);
-void cli_promotion_stages_cell(struct cli_table *table, const json_t *promotion);
 /* The exit code for the promotion's state. */
 int cli_promotion_exit(const json_t *promotion);
 /* Is the promotion closed? */

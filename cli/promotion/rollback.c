@@ -592,13 +592,11 @@ static int run_rollback(const struct cli_args *args)
 #define ONE_PLACE                                                                                  \
     {1, 1, "specify one stage, repository or release: see caisson stage list", is_place}
 
-#define OPTIONS                                                                                    \
-    CLI_OPTION("--pipeline", given.pipeline), CLI_OPTION("--to-revision", given.revision),         \
-        CLI_OPTION("--repository", given.repository), CLI_OPTION("--reason", given.reason),        \
-        CLI_DURATION_OPTION("--wait", given.wait), CLI_OPTION("--idempotency-key", given.key),     \
-        CLI_OPTION("--delete-tags", given.deletes_tags)
-
-static const struct cli_option options[] = {OPTIONS, {}};
+static const struct cli_option options[] = {
+    CLI_OPTION("--pipeline", given.pipeline),        CLI_OPTION("--to-revision", given.revision),
+    CLI_OPTION("--repository", given.repository),    CLI_OPTION("--reason", given.reason),
+    CLI_DURATION_OPTION("--wait", given.wait),       CLI_OPTION("--idempotency-key", given.key),
+    CLI_OPTION("--delete-tags", given.deletes_tags), {}};
 
 #define HELP(name)                                                                                 \
     "Usage: caisson " name " STAGE|REPOSITORY|IMAGE [OPTIONS]\n"                                   \

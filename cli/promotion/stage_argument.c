@@ -5,7 +5,6 @@
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
-#include "cli/options.h"
 #include "cli/promotion/promotion.h"
 #include "cli/report.h"
 #include "promotion/policy/repository_map.h"

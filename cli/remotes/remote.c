@@ -5,9 +5,7 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/config/edit.h"
-#include "cli/config/files.h"
 #include "cli/config/setting.h"
-#include "cli/options.h"
 #include "cli/output.h"
 #include "cli/quantity.h"
 #include "cli/report.h"
@@ -78,7 +76,7 @@ static int run_list(const struct cli_args *args)
     return cli_get(args->client, REMOTES_PATH "?nodes=all", print_remotes);
 }
 
-void remote_print_blocked(const json_t *list)
+static void print_blocked(const json_t *list)
 {
     static const struct cli_column columns[] = {
         {"DIGEST", "digest"},
@@ -147,7 +145,7 @@ static void print_remote(const json_t *remote)
     if (blocked != NULL) {
         cli_line("%s", "");
         cli_line("Blocked:");
-        remote_print_blocked(blocked);
+        print_blocked(blocked);
     }
 }
 

@@ -17,7 +17,5 @@ bool remote_is_name(const char *text);
 /* If the remote refuses engines that use it as their mirror, print on stderr what would open it.
  * remote: as in the API. */
 void remote_warn_of_logins(const json_t *remote);
-/* Print the "drops" of the API as a table. */
-void remote_print_blocked(const json_t *list);
 
 #endif

@@ -6,7 +6,6 @@
 #include "cli/client.h"
 #include "cli/config/edit.h"
 #include "cli/config/setting.h"
-#include "cli/options.h"
 #include "cli/quantity.h"
 #include "cli/table.h"
 

@@ -6,7 +6,6 @@
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/image_argument.h"
-#include "cli/options.h"
 #include "cli/output.h"
 #include "cli/preview.h"
 #include "cli/quantity.h"

@@ -2,11 +2,9 @@
 
 #include "base/json.h"
 #include "cli/answers.h"
-#include "cli/change.h"
 #include "cli/cli.h"
 #include "cli/client.h"
 #include "cli/config/edit.h"
-#include "cli/config/files.h"
 #include "cli/config/setting.h"
 #include "cli/image_argument.h"
 #include "cli/options.h"
@@ -14,7 +12,6 @@
 #include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/table.h"
-#include "node/api/retention/rule_body.h"
 
 #include <inttypes.h>
 #include <stdio.h>

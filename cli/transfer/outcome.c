@@ -374,31 +374,3 @@ int outcome_print(const struct plan *plan, const char *source, const struct copy
            : counts.tags[PLAN_WAITING] > 0 ? CLI_WAITING
                                            : CLI_OK;
 }
-
-int outcome_print_names(const struct plan *plan)
-{
-    static const char *const headings[] = {"SOURCE", "HERE"};
-    struct cli_table table;
-
-    if (cli_wants_data()) {
-        json_t *all = json_object();
-
-        for (size_t i = 0; i < plan->n; i++) {
-            json_object_set_new(all, plan->items[i].source, json_string(plan->items[i].target));
-        }
-        cli_print_data(all);
-        json_decref(all);
-    } else {
-        cli_table_init(&table, 2, headings);
-        for (size_t i = 0; i < plan->n; i++) {
-            cli_table_cell(&table, "%s", plan->items[i].source);
-            cli_table_cell(&table, "%s", plan->items[i].target);
-        }
-        cli_table_print(&table);
-    }
-    for (size_t i = 0; i < plan->n_remarks; i++) {
-        print_left_out(NULL, &(struct left_out){.repository = plan->remarks[i].repository,
-                                                .why = plan->remarks[i].why});
-    }
-    return count(plan).n_failed > 0 ? CLI_FAILED : CLI_OK;
-}

@@ -10,7 +10,5 @@
  * CLI_FAILED if something could not be copied, CLI_CONFLICT if something here is newer, CLI_WAITING
  * if something waits for approval. */
 int outcome_print(const struct plan *plan, const char *source, const struct copy_result *result);
-/* Print the repositories' names at the source and here, and the remarks. Returns the exit code. */
-int outcome_print_names(const struct plan *plan);
 
 #endif

@@ -1,66 +1,67 @@
-"""Old spellings keep working, but nothing that people read names them.
+"""Words that are no command, option or argument are refused before anything is sent.
 tests/unit/commands/cli_grammar.c has the grammar."""
 import re
 
 import pytest
 
-import caisson
-from command import offered
-
-SOURCES = ("cli", "node", "promotion", "store")
-# What the state machine answers or stores must stay the same at the feature levels that were released.
-# promotion/wording/remedy_wordings.c turns the remedies of gates into today's spellings.
-OF_EARLIER_LEVELS = {"promotion/gates/drill.c", "promotion/gates/replicated.c",
-                     "promotion/gates/status.c", "promotion/evaluation/link.c",
-                     "promotion/plans/plan_restoring.c", "promotion/pipelines/policy_load.c",
-                     "promotion/record/drill_result.c", "store/catalog/access/joining.c"}
-NAME = r"[a-z][a-z-]*(?: [a-z][a-z-]*)?"
-
-
-@pytest.fixture(name="old")
-def _old(run):
-    facts = (caisson.ROOT / "tests/released/6/interface.txt").read_text()
-    return set(re.findall(rf"^command ({NAME})$", facts, re.M)) - {*offered(run), "credential-provider"}
-
-
-def texts(path):
-    """The strings of a C file, with adjacent ones joined; all of any other file."""
-    text = path.read_text()
-    if path.suffix not in (".c", ".h"):
-        return [text]
-    text = re.sub(r"""("(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)')|/\*.*?\*/""",
-                  lambda found: found[1] if found[1] and found[1][0] == '"' else "", text, flags=re.S)
-    if path.name == "remedy_wordings.c":  # Each row begins with the stored wording, which nobody is shown.
-        text = re.sub(r'^    \{(?:"(?:[^"\\]|\\.)*"\s*)+,', "{", text, flags=re.M)
-    return ["".join(re.findall(r'"((?:[^"\\]|\\.)*)"', run)).replace("\\n", " ").replace('\\"', '"')
-            for run in re.findall(r'(?:"(?:[^"\\]|\\.)*"\s*)+', text)]
+# Scripts for 0.11 may have these. None may be taken for another command, such as one with a default verb.
+REMOVED_COMMANDS = re.split(r",\s+", """
+    access test, audit, cache put, cache remove, candidates, cluster ca, cluster move, cluster remove,
+    cluster token, config apply, diff, digest, directory put, directory remove, drill, drill report, env, explain,
+    export, freeze, freeze lift, gc, gc settings, group add, group remove, history, holds, import, issuer put,
+    issuer remove, key add, key remove, lease end, lease put, lock, mirror put, mirror remove, mirror status,
+    override, pipeline apply, pipeline change, policy apply, policy lint, policy test, promotions, quarantine,
+    quarantine lift, quota set, receipt, remote check, remote drop, remote gone, remote mirror-config, remote put,
+    remote remove, remote wanted, repository aliases, repository unalias, retention ignore, retention put,
+    retention remove, robot add, robot remove, scrub start, scrub status, settings read-only, settings reset,
+    settings set, settings show, signing-key, signing-key add, signing-key remove, status-check, trust add,
+    trust remove, undelete, uploads, uploads cancel, usage, user add, user passwd, user remove, verify-copies,
+    virtual explain, virtual put, virtual remove""".strip())
+REMOVED_OPTIONS = {
+    "approve 01KA": "--comment", "reject 01KA": "--comment", "promotion cancel 01KA": "--comment --plan",
+    "backup create": "--to", "backup verify backups": "--at",
+    "backup restore backups": "--at --repository --into --overwrite --as-release --server --user --password-file "
+                              "--ca-file",
+    "cluster join": "--token", "cluster recover": "--check", "config diff": "--files --only", "config export": "--only",
+    "login": "--expires", "robot rotate ci": "--expires", "promote dev/web:1": "--key --set",
+    "rollback prod": "--key --image", "remote freeze hub": "--lift", "repository rename a b": "--alias-for",
+    "tag expire dev/web:1": "--in --list", "user unlink ann": "--id",
+}
 
 
-def test_no_message_help_or_page_names_an_old_spelling(run, old):
-    new, named = set(offered(run)), []
-    for path in (path for folder in SOURCES for path in sorted((caisson.ROOT / folder).rglob("*"))
-                 if path.suffix in (".c", ".h", ".js", ".html")):
-        for text in texts(path):
-            text = " ".join(text.split())
-            commands = re.findall(rf"\bcaisson ({NAME})", text) + re.findall(r"`([a-z-]+ [a-z-]+)", text)
-            named += [f"{path.relative_to(caisson.ROOT)}: {words}" for words in commands
-                      if words not in new and (words in old or f"caisson {words}" in text and words.split()[0] in old)]
-    assert [one for one in named if one.split(":")[0] not in OF_EARLIER_LEVELS] == []
+@pytest.fixture(name="refusal")
+def _refusal(run):
+    def call(line):
+        done = run(*line.split(), env={"CAISSON_URL": "http://127.0.0.1:1"})
+        assert (done.returncode, done.stdout) == (64, ""), done
+        return done.stderr
+    return call
 
 
-@pytest.mark.slow
-def test_an_old_spelling_names_its_successor_and_is_not_offered(run, old):
-    assert "group add" in old
-    lists = {shell: run("completion", shell).stdout for shell in ("bash", "zsh", "fish")}
-    page = run("help", "--man").stdout.replace("\\-", "-")
-    for name in old:
-        text = run(*name.split(), "--help").stdout
-        assert "older command name" in text and max(map(len, text.splitlines())) <= 80, text
-        assert f".B caisson {name}\n" not in page
-        assert all(f"'{name}'" not in script for script in lists.values()), name
-    assert all(script == run("help", "--completion", shell).stdout for shell, script in lists.items())
+def test_a_removed_command_is_unknown(refusal):
+    for name in REMOVED_COMMANDS:
+        for line in (name, f"{name} prod", f"{name} --dry-run"):
+            assert re.search(r"there is no command|Usage: caisson \S+ VERB", refusal(line)), line
 
 
-def test_the_habits_of_kubectl_lead_to_the_command(run):
-    assert "  caisson user list\n" in run("get", "users").stderr
-    assert "  caisson user show\n" in run("get", "user", "ann").stderr
+def test_a_removed_option_or_argument_is_unknown(refusal):
+    for line, options in REMOVED_OPTIONS.items():
+        for option in options.split():
+            assert f"has no option {option};" in refusal(f"{line} {option} value")
+    assert "does not accept the argument 'settings'" in refusal("config export settings")
+
+
+def test_a_known_command_tries_the_server(run):
+    for line in ("gc run", "holds ls", "config export --to settings", "tag expire dev/web:1 --for 1d"):
+        assert run(*line.split(), env={"CAISSON_URL": "http://127.0.0.1:1"}).returncode == 5, line
+
+
+def test_habits_lead_to_the_command(refusal):
+    assert "  caisson user list\n" in refusal("get users")
+    assert "  caisson user show\n" in refusal("get user ann")
+    assert "  caisson group create\n" in refusal("group add web")
+
+
+def test_both_forms_print_the_same_completion_script(run):
+    for shell in ("bash", "zsh", "fish"):
+        assert run("completion", shell).stdout == run("help", "--completion", shell).stdout != ""

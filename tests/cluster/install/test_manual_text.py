@@ -18,8 +18,7 @@ INSTALLED = re.compile(r"(README|CHANGELOG|CONTRIBUTING|SECURITY)\.md|"
 # Their commands build, test or measure Caisson, so no test runs them.
 FOR_CONTRIBUTORS = ("CONTRIBUTING.md", "docs/ARCHITECTURE.md", "docs/dependencies.md", "docs/internals/",
                     "docs/decisions/", "docs/reference/benchmarks.md")
-ON_OLD_SPELLINGS = ("docs/reference/upgrade-notes.md", "docs/reference/compatibility.md",
-                    "docs/reference/commands/old-spellings.md", "docs/decisions/")
+ON_REMOVED_NAMES = "docs/reference/upgrade-notes.md"
 SPAN = re.compile(r"(?<!`)(`+)(?!`)((?:.|\n(?!\n))+?)(?<!`)\1(?!`)")
 CALL = re.compile(r"(?<![\w./:=@$-])(?:\S*(?:build|bin)/|\./)?caisson +(?=\S)")
 BEFORE_A_COMMAND = re.compile(r"(^ *-?|[|;&(`!]|\b(then|do|if|until|while|sudo|run:|command:|sh ['\"])) *(\w+=\S* +)*$")
@@ -176,7 +175,7 @@ def words_of(text):
     return words
 
 
-def fault_of(words, is_surely_a_command, may_be_old):
+def fault_of(words, is_surely_a_command):
     """words: what follows `caisson`. Capitals and dots stand for any word."""
     if not words or not re.fullmatch("[a-z][a-z-]*", words[0]) or words[0] in ("help", "version"):
         return None
@@ -188,26 +187,24 @@ def fault_of(words, is_surely_a_command, may_be_old):
     if said.startswith(f"caisson {words[0]}: ") and (len(words) == 1 or words[1] == "--help" or
                                                      re.fullmatch(r"VERB|\.\.\.", words[1])):
         return None  # A noun.
-    if successor := re.search(r"older command name still works. See `(.*) --help`", said):
-        return None if may_be_old else f"an old spelling of `{successor[1]}`"
     name = re.search(r"^caisson ([a-z -]+)$", said, re.M)
     if not name:
         return "a noun without a verb" if is_surely_a_command else None
     taken = offered().get(name[1], set())
-    if may_be_old or not taken:
+    if not taken:
         taken = taken | set(re.findall(r"(?<![\w-])--?[a-z][\w-]*", said))
     unknown = [option for option in options if option not in taken and option not in ("-ojson", "-oyaml")]
     return f"`{name[1]}` does not offer {', '.join(unknown)}" if unknown else None
 
 
-def command_faults(text, is_code, may_be_old):
+def command_faults(text, is_code):
     """Yields the faults of one line. Where `caisson` may as well be a user, a unit or a container, only known commands
     are checked."""
     for match in CALL.finditer(text):
         before, words = text[:match.start()], words_of(text[match.end():])
         if re.search(r"(-n|--namespace|-u) +$", before):
             continue
-        fault = fault_of(words, is_code and BEFORE_A_COMMAND.search(before), may_be_old)
+        fault = fault_of(words, is_code and BEFORE_A_COMMAND.search(before))
         if fault:
             yield f"caisson {' '.join(words)}: {fault}"
 
@@ -221,18 +218,15 @@ def quoted_lines(page):
         text = " ".join(span[2].split())
         if " ".join(text.split()[:2]) in offered():  # Pages often leave out the program's name.
             text = f"caisson {text}"
-        elif re.match(r"[a-z-]+ [a-z-]+( |$)", text) and help_of(*text.split()[:2]).startswith(
-                "Usage: caisson {} {} ...".format(*text.split())):
-            text = f"caisson {text}"
         yield line_of(span), text, True
 
 
 @pytest.mark.slow
 def test_commands_exist_and_take_their_options(binary):
     calls = [(page, line, text, is_code) for page in PAGES for line, text, is_code in quoted_lines(page)
-             if CALL.search(text)]
+             if CALL.search(text) and page != ON_REMOVED_NAMES]
     expect_none([(page, line, fault) for page, line, text, is_code in calls
-                 for fault in command_faults(text, is_code, page.startswith(ON_OLD_SPELLINGS))], calls)
+                 for fault in command_faults(text, is_code)], calls)
 
 
 @pytest.mark.parametrize("line, fault", [
@@ -240,11 +234,11 @@ def test_commands_exist_and_take_their_options(binary):
     ("sudo systemctl restart caisson && kubectl -n caisson apply --server-side", None),
     ("A=1 build/caisson tag lost shop/web", "no such command"),
     ('KEY="$(caisson robot create ci --colour red)"', "does not offer --colour"),
-    ("podman exec caisson caisson quota set shop", "old spelling"),
+    ("podman exec caisson caisson quota list --colour", "does not offer --colour"),
     ("- run: caisson promote --set release.yaml", "does not offer --set"),
 ])
 def test_wrong_commands_are_noticed(line, fault, binary):
-    found = list(command_faults(line, True, False))
+    found = list(command_faults(line, True))
     assert (len(found) == 1 and fault in found[0]) if fault else not found, found
 
 
