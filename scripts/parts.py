@@ -106,7 +106,7 @@ UNIT_VARIATIONS = """
 VARIATIONS = named("""
     test_account_names test_advice test_answers test_backup_repair test_bad_input test_cli_access test_cli_cluster
     test_cli_company test_cli_failover test_cli_files test_cli_images test_cli_lists test_cli_login
-    test_cli_old_spellings test_cli_output test_cli_pipelines test_cli_releases test_cli_rules test_cli_spellings
+    test_cli_conventions test_cli_output test_cli_pipelines test_cli_releases test_cli_rules test_cli_spellings
     test_command_line test_directory_settings test_distribution_errors test_distribution_uploads test_documents
     test_drill_standby test_drill_zone test_effects test_engine test_evidence_certificates test_first_start test_health
     test_import_complete test_import_files test_index_parts test_job_platforms test_join_secret test_keyless test_limits

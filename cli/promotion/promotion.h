@@ -52,7 +52,7 @@ const char *cli_leaving_image(const json_t *image, char text[CLI_PROMOTION_TEXT_
 /* Is stdout a terminal at which a table of promotions or revisions has no room for all columns?
  * They would take a second line in each row. */
 bool cli_promotion_is_narrow(void);
-/* Add a cell with the promotion's first image and its mark, or with its two stages. */
+/* Add a cell with the promotion's first image and its mark. */
 void cli_promotion_image_cell(struct cli_table *table, const json_t *promotion);
 /* The exit code for the promotion's state. */
 int cli_promotion_exit(const json_t *promotion);
