@@ -10,8 +10,7 @@
 /* How a command changes something. Its action has `changes` set.
  *
  *   (dry run at the server) --> (show and ask) --> the request --> show what changed
- *             `--> --dry-run: show, and stop
- */
+ *             `--> --dry-run: show, and stop */
 
 struct cli_change {
     struct cli_call call;  /* Its body is taken over. */

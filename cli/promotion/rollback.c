@@ -626,8 +626,7 @@ static const struct cli_option options[] = {
     "  caisson " name " prod/shop/web:1.5.0\n"                                                     \
     "  caisson " name " prod --to-revision 88 --reason 'incident 1042'\n"
 
-/* With -o json, `caisson rollback` prints each promotion of a split rollback as its own document.
- */
+/* With -o json, `caisson rollback` prints a document for each promotion of a split rollback. */
 static int run_short(const struct cli_args *args)
 {
     given.prints_each_part = true;

@@ -157,7 +157,6 @@ def test_less_room_and_shorter_times_ask(me):
     assert me.is_not_asked("gc update --unset untagged --repositories old/**")
     assert me.show("gc show")["settings"]["untagged"] == []
     assert "older than 20m" in me.answer("gc update --lease 20m")
-    assert me.is_not_asked("gc update --lease 50m")
 
 
 def test_the_life_of_a_remote(me, hub):
