@@ -30,7 +30,6 @@ static int take_paths(const struct cli_args *args)
     if (args->n == 1) {
         given.choice.paths = (struct cli_list){{args->items[0]}, 1};
     }
-    given.choice.is_strict = true;
     return CLI_OK;
 }
 

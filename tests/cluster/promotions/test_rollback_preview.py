@@ -132,8 +132,11 @@ def test_a_rollback_with_more_tags_than_fit_in_one_request_is_split(node):
         for n in range(0, len(tags), 16):
             wide.api("/promotions", "POST", {"pipeline": "wide", "to": "wide", "wait": 30, "items": [
                 {"repo": "wide-dev/web", "digest": digest, "tags": tags[n:n + 16]}]})
-    assert "needs 2 promotions" in wide.run("rollback", "wide", "--to-revision", "50", "--wait", "30s").stderr
+    done = wide.run("rollback", "wide", "--to-revision", "50", "--wait", "30s", "-o", "json")
+    assert "needs 2 promotions" in done.stderr and done.stdout.splitlines().count("{") == 2  # A document for each.
     assert wide.api("/environments/wide?pipeline=wide&revision=50&changed=true")["repositories"] == []
+    done = wide.run("stage", "rollback", "wide", "--to-revision", "100", "--wait", "30s", "-o", "json")
+    assert len(json.loads(done.stdout)["promotions"]) == 2
 
 
 @pytest.mark.slow
