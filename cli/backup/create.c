@@ -24,7 +24,6 @@
 #include "cli/backup/state_inventory.h"
 #include "cli/cli.h"
 #include "cli/client.h"
-#include "cli/options.h"
 #include "cli/output.h"
 #include "cli/parallel.h"
 #include "cli/progress.h"
@@ -659,7 +658,6 @@ static int read_options(struct creation *creation)
 }
 
 static const struct cli_option options[] = {
-    CLI_OLD_OPTION("--to", given.to),
     CLI_OPTION("--keep", given.keep),
     CLI_OPTION("--rate", given.rate_text),
     CLI_OPTION("--without-bucket", given.is_without_bucket),
@@ -673,10 +671,7 @@ static int run_create(const struct cli_args *args)
     enum error error;
     int code;
 
-    if ((args->n == 0) == (given.to == NULL)) {
-        return cli_usage(args);
-    }
-    given.to = args->n > 0 ? args->items[0] : given.to;
+    given.to = args->items[0];
     code = read_options(&creation);
     if (code != CLI_OK) {
         return code;
@@ -706,7 +701,7 @@ static int run_create(const struct cli_args *args)
 }
 
 const struct cli_command cli_backup_commands[] = {
-    {"backup create", CLI_KEPT, "create an incremental backup of a running cluster", create_usage,
-     CLI_ACTION(run_create, {0, 1, "specify one backup location"}, options, .changes = true)},
+    {"backup create", "create an incremental backup of a running cluster", create_usage,
+     CLI_ACTION(run_create, {1, 1, "specify one backup location"}, options, .changes = true)},
     {},
 };
