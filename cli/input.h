@@ -19,6 +19,8 @@ int cli_read_file(const char *path, size_t limit, struct buffer *out);
 
 /* A YAML or JSON document from a file, "-" for standard input; NULL after a message. */
 json_t *cli_read_yaml(const char *path);
+/* The same for a document that has only texts, so that the tag 1.10 needs no quotes. */
+json_t *cli_read_yaml_texts(const char *path);
 
 /* Can the file be read more than once? Standard input ("-") and pipes, such as <(command),
  * cannot. */

@@ -12,7 +12,6 @@
 #include "cli/output.h"
 #include "cli/pattern_note.h"
 #include "cli/report.h"
-#include "node/api/config/kinds.h"
 #include "node/api/forms/form.h"
 
 #include <stdio.h>
@@ -42,35 +41,11 @@ static void applying_release(struct applying *applying)
 
 /* --- requests --------------------------------------------------------------------------------- */
 
-/* The place of the object that a message begins with, "the group web: ..."; NULL: none. */
-static const char *place_in_message(const struct config_files *files, const char *message)
-{
-    for (size_t i = 0; i < setting_kinds_n; i++) {
-        const char *name;
-        json_t *place;
-
-        json_object_foreach(json_object_get(files->places, setting_kinds[i].name), name, place)
-        {
-            const char *start = CLI_TEXT_OF("the %s %s: ", setting_kinds[i].one,
-                                            name[0] != '\0' ? name : "of the cluster");
-
-            if (strncmp(message, start, strlen(start)) == 0) {
-                return json_string_value(place);
-            }
-        }
-    }
-    return NULL;
-}
-
 /* The place of the object that a refusal is about; NULL: none. */
 static const char *place_of(const struct config_files *files, const json_t *error)
 {
     const json_t *detail = json_object_get(error, "detail");
 
-    /* Earlier releases send no reason, and name the object only in the message. */
-    if (json_member_string(detail, "reason") == NULL) {
-        return place_in_message(files, cli_text(error, "message"));
-    }
     return json_member_string(json_object_get(files->places, cli_text(detail, "kind")),
                               cli_text(detail, "name"));
 }
@@ -143,15 +118,6 @@ static json_t *in_new_words(const json_t *changes)
     return out;
 }
 
-static json_t *changes_of(const struct applying *applying, const json_t *answer)
-{
-    json_t *changes = json_object_get(answer, "changes");
-
-    return applying->args->spelling == CLI_NEW || applying->files.has_new_form
-               ? in_new_words(changes)
-               : json_incref(changes);
-}
-
 /* These rules are no difference, since `apply` leaves them alone. But the files are incomplete. */
 static void note_kept(const json_t *plan)
 {
@@ -173,12 +139,12 @@ static int make_plan(struct applying *applying)
     int code = config_files_read(applying->choice, &applying->files);
 
     applying->warnings = json_array();
-    if (code == CLI_OK && applying->args->spelling == CLI_NEW) {
+    if (code == CLI_OK) {
         code = config_check_files(&applying->files);
     }
     code = code != CLI_OK ? code : post(applying, PATH, &applying->plan);
     if (code == CLI_OK) {
-        applying->changes = changes_of(applying, applying->plan);
+        applying->changes = in_new_words(json_object_get(applying->plan, "changes"));
         note_kept(cli_wants_data() ? NULL : applying->plan); /* The data has them. */
     }
     return code;
@@ -284,15 +250,6 @@ static int try_plan(struct applying *applying, bool *destroys)
     json_t *trial;
     int code;
 
-    if (!cli_needs_dry_run(args)) {
-        const struct cli_call call = call_of(applying, PATH);
-
-        trial = cli_preview_warnings(args->client, &call);
-        (void)json_array_extend(applying->warnings, trial);
-        json_decref(trial);
-        json_decref(call.body);
-        return CLI_OK;
-    }
     code = post(applying, DRY_RUN_PATH, &trial);
     if (code != CLI_OK) {
         return code;
@@ -328,20 +285,17 @@ static size_t report_waiting(const json_t *changes)
     return n;
 }
 
-/* A new spelling prints the new words, in JSON too. */
 static void print_data(const struct applying *applying, json_t *answer, json_t *changes)
 {
-    if (applying->args->spelling == CLI_NEW) {
-        json_object_set(answer, "changes", changes);
-        json_object_set(answer, "warnings", applying->warnings);
-    }
+    json_object_set(answer, "changes", changes);
+    json_object_set(answer, "warnings", applying->warnings);
     cli_print_data(answer);
 }
 
 /* answer: the plan, if nothing was applied. */
 static int report(const struct applying *applying, json_t *answer)
 {
-    json_t *changes = changes_of(applying, answer);
+    json_t *changes = in_new_words(json_object_get(answer, "changes"));
     size_t n_waiting = report_waiting(changes), n = json_array_size(changes) - n_waiting;
 
     if (cli_wants_data()) {
@@ -434,7 +388,7 @@ static int check_one(const struct applying *applying, enum setting_verb verb, co
 int config_apply_one(const struct cli_args *args, enum setting_verb verb, const char *noun,
                      const char *name, const char *path)
 {
-    const struct config_choice choice = {.paths = {{path}, 1}, .is_strict = true};
+    const struct config_choice choice = {.paths = {{path}, 1}};
     struct applying applying = {args, &choice};
     int code = make_plan(&applying);
 

@@ -61,18 +61,16 @@ static int write_file(const char *folder, const char *name, const char *head,
     return error == OK ? CLI_OK : cli_fail_with(error, &why);
 }
 
-/* key: of their names. */
-static int write_pipelines(const char *folder, const char *head, const json_t *documents,
-                           const char *key)
+static int write_pipelines(const char *folder, const json_t *documents)
 {
     int code = CLI_OK;
 
     for (size_t i = 0; i < json_array_size(documents) && code == CLI_OK; i++) {
         json_t *one = json_pack("[O]", json_array_get(documents, i));
-        const char *name = cli_text(json_array_get(one, 0), key);
+        const char *name = cli_text(json_array_get(one, 0), "name");
 
         code = pipeline_name_is_valid(bytes_of_string(name))
-                   ? write_file(folder, CLI_PATH(PIPELINE_FILE "%s.yaml", name), head, one)
+                   ? write_file(folder, CLI_PATH(PIPELINE_FILE "%s.yaml", name), FOR_EDITORS, one)
                    : cli_fail(CLI_FAILED, "the server sent a pipeline without a valid name");
         json_decref(one);
     }
@@ -87,37 +85,6 @@ static int make_folder(const char *folder)
     return error == OK ? CLI_OK : cli_fail_with(error, &why);
 }
 
-/* --- lists ------------------------------------------------------------------------------------ */
-
-int config_export_lists(const char *folder, const json_t *settings,
-                        const struct config_choice *choice)
-{
-    int code = make_folder(folder);
-    const char *key;
-    json_t *list;
-
-    json_object_foreach((json_t *)(uintptr_t)settings, key, list)
-    {
-        json_t *documents;
-
-        /* The server's names become file names, so check them. */
-        if (code != CLI_OK || !config_is_chosen(choice, key) || strlen(key) > 32 ||
-            key[strspn(key, "abcdefghijklmnopqrstuvwxyz-")] != '\0') {
-            continue;
-        }
-        if (strcmp(key, "pipelines") == 0) {
-            code = write_pipelines(folder, "", list, "pipeline");
-            continue;
-        }
-        documents = json_pack("[{s:O}]", key, list);
-        code = write_file(folder, CLI_PATH("%s.yaml", key), note_of(key), documents);
-        json_decref(documents);
-    }
-    return code;
-}
-
-/* --- documents -------------------------------------------------------------------------------- */
-
 static int remove_file(const char *path)
 {
     return unlink(path) == 0 || errno == ENOENT
@@ -125,21 +92,18 @@ static int remove_file(const char *path)
                : cli_fail(CLI_FAILED, "cannot remove %s: %m", path);
 }
 
-/* list: also as the file of that list, as earlier versions wrote it; NULL: no. */
-static bool was_exported(const char *path, const char *list)
+static bool was_exported(const char *path)
 {
     FILE *file = fopen(path, "re");
-    char line[256] = "";
+    char line[sizeof FOR_EDITORS];
+    bool is;
 
     if (file == NULL) {
         return false;
     }
-    while (fgets(line, sizeof line, file) != NULL && line[0] == '#' &&
-           strcmp(line, FOR_EDITORS) != 0 && list != NULL) {
-    }
+    is = fgets(line, sizeof line, file) != NULL && strcmp(line, FOR_EDITORS) == 0;
     (void)fclose(file);
-    return strcmp(line, FOR_EDITORS) == 0 ||
-           (list != NULL && strncmp(line, CLI_PATH("%s:", list), strlen(list) + 1) == 0);
+    return is;
 }
 
 /* Remove STEM.yaml, which would bring deleted settings back, unless it is somebody's own. */
@@ -147,7 +111,7 @@ static int remove_export(const char *folder, const char *stem)
 {
     const char *path = CLI_PATH("%s/%s.yaml", folder, stem);
 
-    if (was_exported(path, stem)) {
+    if (was_exported(path)) {
         return remove_file(path);
     }
     if (access(path, F_OK) == 0) {
@@ -174,7 +138,7 @@ static int remove_old_pipelines(const char *folder, const json_t *documents)
 
         if (code == CLI_OK && strncmp(name, PIPELINE_FILE, strlen(PIPELINE_FILE)) == 0 &&
             json_object_get(current, name) == NULL) {
-            if (was_exported(CLI_PATH("%s/%s", folder, name), NULL)) {
+            if (was_exported(CLI_PATH("%s/%s", folder, name))) {
                 cli_note("%s/%s was removed: the cluster has no such pipeline", folder, name);
                 code = remove_file(CLI_PATH("%s/%s", folder, name));
             }
@@ -186,7 +150,7 @@ static int remove_old_pipelines(const char *folder, const json_t *documents)
     return code;
 }
 
-/* Files have the names of the lists, as they always had, unless these mislead. */
+/* Files have the names of the lists, unless these mislead. */
 static const char *file_of(const struct form_kind *kind)
 {
     return kind->may_lack_name ? kind->noun : kind->list;
@@ -199,17 +163,12 @@ static int write_kind(const char *folder, const struct form_kind *kind, const js
     int code;
 
     if (kind->fields == form_pipeline_fields) {
-        code = write_pipelines(folder, FOR_EDITORS, documents, "name");
+        code = write_pipelines(folder, documents);
         code = code != CLI_OK ? code : remove_old_pipelines(folder, documents);
     } else if (json_array_size(documents) > 0) {
         code = write_file(folder, name, CLI_PATH(FOR_EDITORS "%s", note_of(kind->list)), documents);
     } else {
         code = remove_export(folder, file_of(kind));
-    }
-    for (const struct form_kind *part = kind; part->noun != NULL && code == CLI_OK; part++) {
-        if (strcmp(part->noun, kind->noun) == 0 && file_of(part) != part->list) {
-            code = remove_export(folder, part->list);
-        }
     }
     json_decref(documents);
     return code;
@@ -243,9 +202,4 @@ int config_export_documents(const char *folder, const json_t *settings,
         }
     }
     return code;
-}
-
-bool config_has_documents(const char *folder)
-{
-    return access(CLI_PATH("%s/" CONFIG_SCHEMA_FILE, folder), F_OK) == 0;
 }

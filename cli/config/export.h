@@ -10,14 +10,9 @@
 
 struct config_choice;
 
-/* As documents with `kind`, beside their schema. Files that an earlier export of the chosen kinds
- * wrote, in either form, are replaced or removed. */
+/* As documents, beside their schema. Files that an earlier export of the chosen kinds wrote are
+ * replaced or removed. */
 [[nodiscard]] int config_export_documents(const char *folder, const json_t *settings,
                                           const struct config_choice *choice);
-/* Has config_export_documents() written to it? */
-bool config_has_documents(const char *folder);
-/* As lists by kind in the words of the API, which released scripts read and edit. */
-[[nodiscard]] int config_export_lists(const char *folder, const json_t *settings,
-                                      const struct config_choice *choice);
 
 #endif

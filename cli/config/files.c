@@ -11,12 +11,12 @@
 #include "cli/report.h"
 #include "node/api/forms/form.h"
 #include "node/api/yaml_json.h"
-#include "promotion/policy/pipeline.h"
 
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 constexpr size_t FILE_SIZE_MAX = 16 * 1024 * 1024;
 
@@ -41,31 +41,20 @@ bool config_is_chosen(const struct config_choice *choice, const char *word)
 {
     FORM_KIND_FOR_EACH (kind) {
         if ((strcmp(kind->noun, word) == 0 || strcmp(kind->list, word) == 0) &&
-            (names_kind(&choice->kinds, kind) || names_kind(&choice->only, kind))) {
+            names_kind(&choice->kinds, kind)) {
             return true;
         }
     }
-    return choice->kinds.n + choice->only.n == 0 || has_word(&choice->kinds, "all") ||
-           has_word(&choice->only, word);
-}
-
-static const struct form_kind *kind_of_list(const char *list)
-{
-    FORM_KIND_FOR_EACH (kind) {
-        if (strcmp(kind->list, list) == 0) {
-            return kind;
-        }
-    }
-    return NULL;
+    return choice->kinds.n == 0 || has_word(&choice->kinds, "all");
 }
 
 /* The kind that a word with a typing error may mean; NULL: none. */
-static const struct form_kind *nearest_kind(const char *word, bool is_list)
+static const struct form_kind *nearest_kind(const char *word)
 {
     const struct form_kind *found = form_kind_find(word);
 
     FORM_KIND_FOR_EACH (kind) {
-        const char *const names[] = {is_list ? kind->list : kind->noun, NULL};
+        const char *const names[] = {kind->noun, NULL};
 
         found = found == NULL && nearest_name(word, names, NULL) != NULL ? kind : found;
     }
@@ -94,146 +83,24 @@ static enum error refuse_kind(const char *word, struct reason *why)
 {
     const struct form_kind *meant = kind_by_meaning(word);
 
-    meant = meant != NULL ? meant : nearest_kind(word, false);
+    meant = meant != NULL ? meant : nearest_kind(word);
     return fail(why, ERROR_INVALID, "there is no kind '%.64s'; %s%s%s", word,
                 meant != NULL ? "did you mean " : "caisson apply --help lists them",
                 meant != NULL ? meant->noun : "", meant != NULL ? "?" : "");
 }
 
-int config_choice_check(const struct config_choice *choice, const json_t *settings)
+int config_choice_check(const struct config_choice *choice)
 {
-    for (size_t i = 0; i < choice->kinds.n + choice->only.n; i++) {
-        const char *word = i < choice->kinds.n ? choice->kinds.items[i]
-                                               : choice->only.items[i - choice->kinds.n];
+    for (size_t i = 0; i < choice->kinds.n; i++) {
+        const char *word = choice->kinds.items[i];
         struct reason why;
 
-        if (form_kind_find(word) == NULL && json_object_get(settings, word) == NULL &&
-            strcmp(word, "all") != 0) {
+        if (form_kind_find(word) == NULL && strcmp(word, "all") != 0) {
             (void)refuse_kind(word, &why);
             return cli_fail(CLI_USAGE, "%s", why.text);
         }
     }
     return CLI_OK;
-}
-
-/* --- the forms of documents ------------------------------------------------------------------- */
-
-/* The kind of a document that has its name under the noun, "mirror: base"; NULL: it is none. In
- * a mirror, `remote` is not the name. */
-static const struct form_kind *kind_of_old(const json_t *document)
-{
-    static const char *const nouns[] = {"pipeline", "mirror", "retention", "directory"};
-
-    for (size_t i = 0; i < sizeof nouns / sizeof nouns[0]; i++) {
-        if (json_member_string(document, nouns[i]) != NULL) {
-            return form_kind_find(nouns[i]);
-        }
-    }
-    if (json_member_string(document, "remote") == NULL) {
-        return NULL;
-    }
-    return form_kind_find(json_object_get(document, "repositories") != NULL ? "mirror" : "remote");
-}
-
-static enum error kind_of_new(const json_t *document, const struct form_kind **out,
-                              struct reason *why)
-{
-    const char *noun = cli_text(document, "kind");
-
-    *out = form_kind_find(noun);
-    return *out != NULL && strcmp((*out)->noun, noun) == 0 ? OK : refuse_kind(noun, why);
-}
-
-static void rename_member(json_t *object, const char *from, const char *to)
-{
-    if (json_object_get(object, from) != NULL && json_object_get(object, to) == NULL) {
-        json_object_set(object, to, json_object_get(object, from));
-        json_object_del(object, from);
-    }
-}
-
-static enum error translate(const struct config_text *file, const struct form_kind *kind,
-                            const json_t *document, bool is_strict, json_t **out,
-                            struct reason *why)
-{
-    struct form_place empty;
-    enum error error;
-    size_t line;
-
-    *out = NULL;
-    if (is_strict && form_check_gate_types(kind, document, why) != OK) {
-        return ERROR_INVALID;
-    }
-    /* The command line checks for empty values, because it knows the line numbers, and because
-     * `null` must keep meaning "omitted" in the API. */
-    error = form_check_empty(kind, document, &empty, why);
-    line = error != OK ? config_line_of(file, &empty) : 0;
-    if (line > 0) {
-        reason_prefix(why, "line %zu", line);
-    }
-    if (error == OK && is_strict) {
-        error = form_check(kind, document, why);
-    }
-    return error != OK ? error : form_read(kind, document, out, why);
-}
-
-bool config_single_read(const char *path, struct config_single *out)
-{
-    struct reason why = {""};
-
-    out->document = NULL;
-    if (cli_read_file(path, PIPELINE_SIZE_MAX, &out->text) != CLI_OK) {
-        return false;
-    }
-    if (yaml_to_json(buffer_view(&out->text), &out->document, &why) != OK) {
-        (void)cli_fail(CLI_USAGE, "%s, %s", path, why.text);
-        return false;
-    }
-    return trusted_roots_take(out->document, path, NULL);
-}
-
-void config_single_release(struct config_single *single)
-{
-    json_decref(single->document);
-    buffer_release(&single->text);
-}
-
-enum error config_single_as(const char *noun, const struct config_single *single, json_t **out,
-                            struct reason *why)
-{
-    const struct form_kind *kind = form_kind_find(noun);
-    const json_t *document = single->document, *list = json_object_get(document, kind->list);
-    bool is_new = json_object_get(document, "kind") != NULL;
-    json_t *documents;
-    enum error error;
-
-    if (is_new && strcmp(cli_text(document, "kind"), noun) != 0) {
-        *out = NULL;
-        return fail(why, ERROR_INVALID,
-                    "its kind is not %s: to apply other kinds, use caisson apply -f", noun);
-    }
-    if (json_object_size(document) == 1 && json_array_size(list) == 1) {
-        document = json_array_get(list, 0);
-    }
-    documents = json_pack("[O]", single->document);
-    error = translate(&(struct config_text){buffer_view(&single->text), documents}, kind, document,
-                      is_new, out, why);
-    json_decref(documents);
-    rename_member(*out, "name", noun);
-    return error;
-}
-
-json_t *config_file_as(const char *noun, const char *path)
-{
-    struct config_single single;
-    json_t *object = NULL;
-    struct reason why;
-
-    if (config_single_read(path, &single) && config_single_as(noun, &single, &object, &why) != OK) {
-        (void)cli_fail(CLI_USAGE, "%s: %s", path, why.text);
-    }
-    config_single_release(&single);
-    return object;
 }
 
 /* --- objects ---------------------------------------------------------------------------------- */
@@ -294,15 +161,15 @@ static json_t *list_of(struct reading *reading, const char *list)
 }
 
 static enum error add_object(struct reading *reading, const struct form_kind *kind, json_t *object,
-                             bool is_strict, struct reason *why)
+                             struct reason *why)
 {
     json_t *places = member_of(reading->out->places, kind->list, json_object());
     const char *name = cli_text(object, form_api_name(kind->fields));
 
-    if (is_strict && name[0] == '\0' && !kind->may_lack_name) {
+    if (name[0] == '\0' && !kind->may_lack_name) {
         return fail(why, ERROR_INVALID, "it has no name: add \"name: ...\"");
     }
-    if (is_strict && json_object_get(places, name) != NULL) {
+    if (json_object_get(places, name) != NULL) {
         return fail(why, ERROR_INVALID, "it is defined twice, also in %s", cli_text(places, name));
     }
     json_object_set_new(places, name, json_string_nocheck(reading->place));
@@ -330,14 +197,14 @@ static enum error add_part(struct reading *reading, const struct form_kind *kind
                      "only untagged can be set for a repository pattern: move the other keys to a "
                      "document without a name");
     } else if (kind->always != NULL ? !has_name : is_given) {
-        error = add_object(reading, kind, part, true, why);
+        error = add_object(reading, kind, part, why);
     }
     json_decref(part);
     return error;
 }
 
-static enum error add_new(struct reading *reading, const struct form_kind *first, json_t *object,
-                          struct reason *why)
+static enum error add_document(struct reading *reading, const struct form_kind *first,
+                               json_t *object, struct reason *why)
 {
     enum error error = OK;
 
@@ -346,7 +213,7 @@ static enum error add_new(struct reading *reading, const struct form_kind *first
 
         (void)json_object_update_missing(object, always);
         json_decref(always);
-        return add_object(reading, first, object, true, why);
+        return add_object(reading, first, object, why);
     }
     FORM_KIND_FOR_EACH (kind) {
         if (error == OK && kind->fields == first->fields &&
@@ -357,22 +224,45 @@ static enum error add_new(struct reading *reading, const struct form_kind *first
     return error;
 }
 
+/* --- documents -------------------------------------------------------------------------------- */
+
+static enum error translate(const struct config_text *file, const struct form_kind *kind,
+                            const json_t *document, json_t **out, struct reason *why)
+{
+    struct form_place empty;
+
+    *out = NULL;
+    if (form_check_gate_types(kind, document, why) != OK) {
+        return ERROR_INVALID;
+    }
+    /* The command line checks for empty values, because it knows the line numbers, and because
+     * `null` must keep meaning "omitted" in the API. */
+    if (form_check_empty(kind, document, &empty, why) != OK) {
+        size_t line = config_line_of(file, &empty);
+
+        if (line > 0) {
+            reason_prefix(why, "line %zu", line);
+        }
+        return ERROR_INVALID;
+    }
+    return form_check(kind, document, why) != OK ? ERROR_INVALID
+                                                 : form_read(kind, document, out, why);
+}
+
 /* False: after a message. */
 static bool take_object(struct reading *reading, const struct form_kind *kind,
-                        const json_t *document, bool is_new)
+                        const json_t *document)
 {
-    const char *name =
-        cli_text_or(document, "name", cli_text(document, form_api_name(kind->fields)));
-    bool is_strict = is_new || reading->choice->is_strict, is_good = true;
+    const char *name = cli_text(document, "name");
+    bool is_good = true;
     struct reason why;
     json_t *object;
-    enum error error = translate(&reading->file, kind, document, is_strict, &object, &why);
+    enum error error = translate(&reading->file, kind, document, &object, &why);
 
     if (error == OK) {
         is_good = take_files(reading, object) &&
                   trusted_roots_take(object, reading->path, reading->folder);
-        error = is_new ? add_new(reading, kind, object, &why)
-                       : add_object(reading, kind, object, is_strict, &why);
+        error = add_document(reading, kind, object, &why);
     }
     if (error != OK) {
         (void)cli_fail(CLI_USAGE, "%s: %s%s%.64s: %s", reading->place, kind->noun,
@@ -382,178 +272,151 @@ static bool take_object(struct reading *reading, const struct form_kind *kind,
     return is_good && error == OK;
 }
 
-/* --- documents -------------------------------------------------------------------------------- */
-
-/* list: null if all its entries are commented out. False: after a message. */
-static bool take_list(struct reading *reading, const char *key, json_t *list)
+static enum error find_kind(const json_t *document, const struct form_kind **out,
+                            struct reason *why)
 {
-    const struct config_choice *choice = reading->choice;
-    const struct form_kind *kind = kind_of_list(key);
-    bool is_good = true;
+    const char *noun = json_member_string(document, "kind");
 
-    if (!json_is_array(list) && !json_is_null(list)) {
-        (void)cli_fail(CLI_USAGE, "%s: '%s' is not a list, and the document has no \"kind: ...\"",
-                       reading->place, key);
-        return false;
+    if (noun == NULL) {
+        return fail(why, ERROR_INVALID,
+                    "this document has no kind: write each setting as its own document with "
+                    "\"kind: ...\" and \"name: ...\". To get the cluster's settings in this form, "
+                    "run caisson config export --to DIR");
     }
-    if (kind == NULL && !choice->is_strict && config_is_chosen(choice, key)) {
-        (void)json_array_extend(list_of(reading, key), list); /* A newer server may know it. */
-        return true;
-    }
-    /* The server does not see it, and it may be a wanted kind with a typing error. */
-    if (kind == NULL && (choice->is_strict || nearest_kind(key, true) != NULL)) {
-        kind = nearest_kind(key, true);
-        (void)cli_fail(CLI_USAGE, "%s: there is no kind of settings '%s'%s%s%s", reading->place,
-                       key, kind != NULL ? "; did you mean " : "", kind != NULL ? kind->list : "",
-                       kind != NULL ? "?" : "");
-        return false;
-    }
-    if (kind != NULL && config_is_chosen(choice, key)) {
-        (void)list_of(reading, key);
-        for (size_t i = 0; is_good && i < json_array_size(list); i++) {
-            is_good = take_object(reading, kind, json_array_get(list, i), false);
-        }
-    }
-    return is_good;
-}
-
-/* An object that is left out must not take other settings with it. False: after a message. */
-static bool has_no_wanted_list(const struct reading *reading, const struct form_kind *outer,
-                               const json_t *document)
-{
-    FORM_KIND_FOR_EACH (kind) {
-        if (config_is_chosen(reading->choice, kind->list) &&
-            json_is_array(json_object_get(document, kind->list))) {
-            (void)cli_fail(CLI_USAGE, "%s: '%s' is inside a %s: put \"---\" between them",
-                           reading->place, kind->list, outer->noun);
-            return false;
-        }
-    }
-    return true;
+    *out = form_kind_find(noun);
+    return *out != NULL && strcmp((*out)->noun, noun) == 0 ? OK : refuse_kind(noun, why);
 }
 
 /* False: after a message. */
-static bool take_document(struct reading *reading, json_t *document)
+static bool take_document(struct reading *reading, json_t *written, const json_t *typed)
 {
-    bool is_new = json_object_get(document, "kind") != NULL;
-    const struct form_kind *kind = kind_of_old(document);
-    struct reason why = {"this is not a settings document, which must begin with \"kind: ...\""};
-    const char *key;
-    json_t *list;
+    const struct form_kind *kind = NULL;
+    struct reason why;
 
-    if (!json_is_object(document) || (is_new && kind_of_new(document, &kind, &why) != OK)) {
+    if (find_kind(written, &kind, &why) != OK || kind == NULL) {
         (void)cli_fail(CLI_USAGE, "%s: %s", reading->place, why.text);
         return false;
     }
-    reading->out->has_new_form = reading->out->has_new_form || is_new;
-    if (kind != NULL && !is_new && kind->fields->api == NULL) {
-        rename_member(document, kind->noun, "name");
-    }
-    if (kind != NULL) {
-        return config_is_chosen(reading->choice, kind->noun)
-                   ? take_object(reading, kind, document, is_new)
-                   : has_no_wanted_list(reading, kind, document);
-    }
-    json_object_foreach(document, key, list)
+    form_convert_scalars(kind->fields, written, typed);
+    return !config_is_chosen(reading->choice, kind->noun) || take_object(reading, kind, written);
+}
+
+/* --- files of other programs ------------------------------------------------------------------ */
+
+/* Is it a list of a kind, or a setting with its name under the noun, as the API has them? These are
+ * refused for their lack of a kind. If they were skipped, --prune would delete what they list. */
+static bool is_in_api_form(json_t *document, const struct form_kind *kind)
+{
+    /* Other nouns, such as `bucket` and `user`, are usual keys of other programs. */
+    static const char *const named[] = {"pipeline",  "remote",    "mirror",
+                                        "retention", "directory", NULL};
+    bool is_named = name_is_listed(kind->noun, named) &&
+                    json_member_string(document, kind->noun) != NULL;
+    const char *key;
+    json_t *value;
+
+    json_object_foreach(document, key, value)
     {
-        if (!take_list(reading, key, list)) {
-            return false;
+        if (strcmp(key, kind->list) == 0 || (is_named && strcmp(key, kind->noun) != 0 &&
+                                             form_field_find(kind->fields + 1, key) != NULL)) {
+            return true;
         }
     }
-    return true;
+    return false;
+}
+
+/* Is it ours, perhaps with a typing error? Kubernetes has kinds too. */
+static bool is_of_settings(json_t *document)
+{
+    const char *noun = json_member_string(document, "kind");
+
+    if (noun != NULL) {
+        return json_object_get(document, "apiVersion") == NULL && nearest_kind(noun) != NULL;
+    }
+    FORM_KIND_FOR_EACH (kind) {
+        if (is_in_api_form(document, kind)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Is the file below the folder "templates" of a Helm chart? */
+static bool is_chart_template(const char *path)
+{
+    for (const char *at = path; (at = strstr(at, "/templates/")) != NULL; at++) {
+        char chart[PATH_MAX];
+
+        snprintf(chart, sizeof chart, "%.*s/Chart.yaml", (int)(at - path), path);
+        if (access(chart, F_OK) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A file that cannot be parsed may be settings with a mistake, so it does not count as foreign. The
+ * exception is a template of Helm, which is not YAML yet. */
+static bool is_foreign(const char *path, struct bytes text)
+{
+    struct yaml_json file;
+    struct reason unused;
+    bool is = yaml_json_read(path, text, YAML_READ_FOREIGN, &file, &unused) == OK ||
+              is_chart_template(path);
+
+    for (size_t i = 0; is && i < json_array_size(file.written); i++) {
+        is = !is_of_settings(json_array_get(file.written, i));
+    }
+    yaml_json_release(&file);
+    return is;
 }
 
 /* --- files ------------------------------------------------------------------------------------ */
 
-/* Is it ours, perhaps with a typing error? Kubernetes has kinds too, and other programs have keys
- * such as `remote`. */
-static bool is_of_settings(json_t *document)
+/* False: after a message. */
+static bool take_text(struct reading *reading, const char *path, struct bytes text)
 {
-    const struct form_kind *old = kind_of_old(document);
-    const char *noun = json_member_string(document, "kind"), *key;
-    json_t *value;
+    const char *shown = strcmp(path, "-") == 0 ? "standard input" : path;
+    struct reason why = {""};
+    struct yaml_json file;
+    bool is_good = yaml_json_read(path, text, YAML_READ_ALL, &file, &why) == OK;
+    size_t n = json_array_size(file.written);
 
-    if (noun != NULL) {
-        return json_object_get(document, "apiVersion") == NULL && nearest_kind(noun, false) != NULL;
+    reading->path = path;
+    reading->file = (struct config_text){text, file.written};
+    if (!is_good) {
+        (void)cli_fail(CLI_USAGE, "%s, %s", shown, why.text);
+    } else if (n == 0) {
+        cli_note("%s is empty, or has only comments", shown);
     }
-    json_object_foreach(document, key, value)
-    {
-        if (kind_of_list(key) != NULL ||
-            (json_is_array(value) && nearest_kind(key, true) != NULL)) {
-            return true;
+    for (size_t i = 0; is_good && i < n; i++) {
+        if (n > 1) {
+            snprintf(reading->place, sizeof reading->place, "%s, document %zu", shown, i + 1);
+        } else {
+            snprintf(reading->place, sizeof reading->place, "%s", shown);
         }
-        if (old != NULL && (old->is_verbatim || (strcmp(key, old->noun) != 0 &&
-                                                 form_field_find(old->fields + 1, key) != NULL))) {
-            return true;
-        }
+        is_good =
+            take_document(reading, json_array_get(file.written, i), json_array_get(file.typed, i));
     }
-    return false;
-}
-
-static bool has_settings(const json_t *documents)
-{
-    for (size_t i = 0; i < json_array_size(documents); i++) {
-        if (is_of_settings(json_array_get(documents, i))) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool mentions(struct bytes text, const char *word)
-{
-    return memmem(text.data, text.size, word, strlen(word)) != NULL;
-}
-
-/* For a text that is no YAML: it may be settings with a mistake, or a template of Helm. */
-static bool mentions_settings(struct bytes text)
-{
-    FORM_KIND_FOR_EACH (kind) {
-        char line[64];
-
-        snprintf(line, sizeof line, "kind: %s", kind->noun);
-        if (mentions(text, kind->list) || mentions(text, line)) {
-            return true;
-        }
-    }
-    return mentions(text, "pipeline");
+    yaml_json_release(&file);
+    return is_good;
 }
 
 /* is_below: in a subfolder, which may have the files of other programs. */
 static bool read_file(struct reading *reading, const char *path, bool is_below)
 {
-    const char *shown = strcmp(path, "-") == 0 ? "standard input" : path;
-    struct reason why = {""};
-    json_t *documents = NULL;
     struct buffer text;
     bool is_good = cli_read_file(path, FILE_SIZE_MAX, &text) == CLI_OK;
 
-    reading->path = path;
-    if (is_good && reading->folder != NULL && trusted_root_is(buffer_view(&text))) {
-        buffer_release(&text); /* No settings, but a file that a pipeline names. */
-        return true;
+    if (!is_good || (reading->folder != NULL && trusted_root_is(buffer_view(&text)))) {
+        buffer_release(&text); /* A trusted root is a file that a pipeline names. */
+        return is_good;
     }
-    if (is_good && yaml_all_to_json(buffer_view(&text), &documents, &why) != OK &&
-        (!is_below || mentions_settings(buffer_view(&text)))) {
-        is_good = false;
-        (void)cli_fail(CLI_USAGE, "%s, %s", shown, why.text);
+    if (is_below && is_foreign(path, buffer_view(&text))) {
+        cli_note("%s is skipped: it has no settings", path);
+    } else {
+        is_good = take_text(reading, path, buffer_view(&text));
     }
-    reading->file = (struct config_text){buffer_view(&text), documents};
-    if (is_good && is_below && !has_settings(documents)) {
-        cli_note("%s is skipped: it has no settings", shown);
-        (void)json_array_clear(documents);
-    } else if (is_good && json_array_size(documents) == 0) {
-        cli_note("%s is empty, or has only comments", shown);
-    }
-    for (size_t i = 0; is_good && i < json_array_size(documents); i++) {
-        if (json_array_size(documents) > 1) {
-            snprintf(reading->place, sizeof reading->place, "%s, document %zu", shown, i + 1);
-        } else {
-            snprintf(reading->place, sizeof reading->place, "%s", shown);
-        }
-        is_good = take_document(reading, json_array_get(documents, i));
-    }
-    json_decref(documents);
     buffer_release(&text);
     return is_good;
 }
@@ -605,7 +468,7 @@ int config_files_read(const struct config_choice *choice, struct config_files *o
             return CLI_USAGE;
         }
     }
-    if (config_choice_check(choice, out->settings) != CLI_OK) {
+    if (config_choice_check(choice) != CLI_OK) {
         return CLI_USAGE;
     }
     /* An empty folder is more likely a mistake than the wish to remove everything. */

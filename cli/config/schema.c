@@ -31,11 +31,11 @@ static json_t *items_schema(const struct form_field *field)
 static json_t *type_schema(const struct form_field *field)
 {
     switch (field->type) {
-    case FORM_TEXT:
-        return json_pack("{s:s}", "type", "string");
-    case FORM_TEXTS: /* YAML makes a number of the tag 1. */
-        return json_pack("{s:[ss], s:{s:[ss]}}", "type", "array", "string", "items", "type",
-                         "string", "number");
+    case FORM_TEXT: /* An editor takes the name 007 for a number. */
+        return json_pack("{s:[sss]}", "type", "string", "number", "boolean");
+    case FORM_TEXTS:
+        return json_pack("{s:[ssss], s:{s:[sss]}}", "type", "array", "string", "number", "boolean",
+                         "items", "type", "string", "number", "boolean");
     case FORM_NUMBER:
         return json_pack("{s:s}", "type", "integer");
     case FORM_BOOL:

@@ -166,7 +166,11 @@ enum error worker_file_read(const char *path, struct worker_file *out, struct re
 
     *out = (struct worker_file){};
     if (error == OK) {
-        error = yaml_to_json(buffer_view(&text), &out->document, why);
+        struct yaml_json file;
+
+        error = yaml_json_read(path, buffer_view(&text), YAML_READ_ONE, &file, why);
+        out->document = json_incref(file.written);
+        yaml_json_release(&file);
         if (error != OK) {
             reason_prefix(why, "%s", path);
         }

@@ -4,20 +4,14 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "base/nearest.h"
-#include "base/text/odd_character.h"
 #include "node/core/yaml_tree.h"
 
 #include <stdlib.h>
-
-/* The types that an unquoted scalar may become, by the names of the members around it. */
-enum scalars {
-    SCALARS_USUAL, /* No real numbers. */
-    SCALARS_TYPED, /* All types. */
-    SCALARS_TEXT,
-};
+#include <string.h>
+#include <strings.h>
 
 struct conversion {
+    bool is_typed;
     unsigned depth;
     enum error error;
     struct reason *why;
@@ -29,67 +23,45 @@ static json_t *refuse(struct conversion *in, const struct yaml_node *node, const
     return NULL;
 }
 
-/* An integer that does not fit into 64 bits becomes a real number, as in JSON. */
-static json_t *integer(const struct yaml_node *node)
+/* NULL: the scalar is a text, or a number that JSON lacks, such as .inf. An integer that does not
+ * fit into 64 bits becomes a real number, as in JSON. */
+static json_t *typed_scalar(const struct yaml_node *node)
 {
     int64_t number;
 
-    return yaml_node_integer(node, &number) ? json_integer(number)
-                                            : json_real(strtod(node->text, NULL));
+    if (node->kind == YAML_KIND_BOOL) {
+        return json_boolean(node->text[0] == 't' || node->text[0] == 'T');
+    }
+    if (node->kind == YAML_KIND_INTEGER && yaml_node_integer(node, &number)) {
+        return json_integer(number);
+    }
+    return node->kind != YAML_KIND_TEXT && strpbrk(node->text, "nN") == NULL
+               ? json_real(strtod(node->text, NULL))
+               : NULL;
 }
 
-static json_t *scalar(struct conversion *in, const struct yaml_node *node, enum scalars scalars)
+static json_t *scalar(struct conversion *in, const struct yaml_node *node)
 {
     json_t *value;
 
     if (node->kind == YAML_KIND_NULL) {
         return json_null();
     }
-    if (node->kind == YAML_KIND_BOOL && scalars != SCALARS_TEXT) {
-        return json_boolean(node->text[0] == 't' || node->text[0] == 'T');
+    value = in->is_typed ? typed_scalar(node) : NULL;
+    if (value == NULL && strlen(node->text) == node->size) {
+        value = json_stringn(node->text, node->size);
     }
-    if (node->kind == YAML_KIND_INTEGER && scalars != SCALARS_TEXT) {
-        value = integer(node);
-    } else if (node->kind == YAML_KIND_REAL && scalars == SCALARS_TYPED) {
-        bool is_number = strpbrk(node->text, "nN") == NULL; /* Not .inf or .nan. */
-
-        value = is_number ? json_real(strtod(node->text, NULL)) : NULL;
-    } else {
-        value = strlen(node->text) == node->size ? json_stringn(node->text, node->size) : NULL;
-    }
-    return value != NULL                  ? value
-           : node->kind == YAML_KIND_TEXT ? refuse(in, node, "a string must not contain a NUL byte")
-                                          : refuse(in, node, "JSON cannot represent this number");
+    return value != NULL ? value : refuse(in, node, "a string must not contain a NUL byte");
 }
 
-static enum scalars scalars_of(enum scalars outer, const char *name, enum yaml_kind kind)
-{
-    static const char *const maps[] = {"require",     "deny",         "annotations",
-                                       "x509Subject", "x509_subject", NULL};
-    static const char *const single[] = {"tag", "reason", NULL};
-    static const char *const lists[] = {"require", "deny", "tags", "channels", "versions", NULL};
+static json_t *value_of(struct conversion *in, const struct yaml_node *node);
 
-    if (outer == SCALARS_TYPED || strcmp(name, "value") == 0) {
-        return SCALARS_TYPED;
-    }
-    if (kind == YAML_KIND_MAP    ? name_is_listed(name, maps)
-        : kind == YAML_KIND_LIST ? name_is_listed(name, lists)
-                                 : name_is_listed(name, single) || outer == SCALARS_TEXT) {
-        return SCALARS_TEXT;
-    }
-    return SCALARS_USUAL;
-}
-
-static json_t *value_of(struct conversion *in, const struct yaml_node *node, enum scalars scalars);
-
-static json_t *list(struct conversion *in, const struct yaml_node *node, enum scalars scalars)
+static json_t *list(struct conversion *in, const struct yaml_node *node)
 {
     json_t *array = json_array();
 
     for (const struct yaml_item *item = node->items; item != NULL; item = item->next) {
-        bool is_scalar = item->value->kind <= YAML_KIND_TEXT;
-        json_t *value = value_of(in, item->value,
-                                 is_scalar || scalars == SCALARS_TYPED ? scalars : SCALARS_USUAL);
+        json_t *value = value_of(in, item->value);
 
         if (value == NULL) {
             json_decref(array);
@@ -100,8 +72,7 @@ static json_t *list(struct conversion *in, const struct yaml_node *node, enum sc
     return array;
 }
 
-static bool add_pair(struct conversion *in, const struct yaml_item *item, enum scalars scalars,
-                     json_t *object)
+static bool add_pair(struct conversion *in, const struct yaml_item *item, json_t *object)
 {
     const struct yaml_node *key = item->key;
     json_t *value;
@@ -115,16 +86,16 @@ static bool add_pair(struct conversion *in, const struct yaml_item *item, enum s
                          key->line, key->text);
         return false;
     }
-    value = value_of(in, item->value, scalars_of(scalars, key->text, item->value->kind));
+    value = value_of(in, item->value);
     return value != NULL && json_object_set_new(object, key->text, value) == 0;
 }
 
-static json_t *map(struct conversion *in, const struct yaml_node *node, enum scalars scalars)
+static json_t *map(struct conversion *in, const struct yaml_node *node)
 {
     json_t *object = json_object();
 
     for (const struct yaml_item *item = node->items; item != NULL; item = item->next) {
-        if (!add_pair(in, item, scalars, object)) {
+        if (!add_pair(in, item, object)) {
             json_decref(object);
             return NULL;
         }
@@ -133,27 +104,30 @@ static json_t *map(struct conversion *in, const struct yaml_node *node, enum sca
 }
 
 /* NULL after an error. */
-static json_t *value_of(struct conversion *in, const struct yaml_node *node, enum scalars scalars)
+static json_t *value_of(struct conversion *in, const struct yaml_node *node)
 {
     json_t *value;
 
     if (node->kind <= YAML_KIND_TEXT) {
-        return scalar(in, node, scalars);
+        return scalar(in, node);
     }
     if (++in->depth > JSON_DEPTH_MAX) {
         return refuse(in, node, "nested too deeply");
     }
-    value = node->kind == YAML_KIND_MAP ? map(in, node, scalars) : list(in, node, scalars);
+    value = node->kind == YAML_KIND_MAP ? map(in, node) : list(in, node);
     in->depth--;
     return value;
 }
 
-static enum error read_yaml(struct bytes text, bool takes_all, json_t **out, struct reason *why)
+static enum error read_yaml(struct bytes text, enum yaml_reading reading, struct yaml_json *out,
+                            struct reason *why)
 {
     struct conversion in = {.error = OK, .why = why};
     struct yaml_tree tree;
 
-    in.error = takes_all ? yaml_tree_read_all(text, &tree, why) : yaml_tree_read(text, &tree, why);
+    in.error = reading == YAML_READ_ONE   ? yaml_tree_read(text, &tree, why)
+               : reading == YAML_READ_ALL ? yaml_tree_read_all(text, &tree, why)
+                                          : yaml_tree_read_foreign(text, &tree, why);
     if (in.error != OK) {
         if (!tree.names_line) {
             reason_prefix(why, "line %zu", tree.line);
@@ -161,54 +135,71 @@ static enum error read_yaml(struct bytes text, bool takes_all, json_t **out, str
     } else if (tree.root == NULL) {
         in.error = fail(why, ERROR_INVALID, "the file is empty");
     } else {
-        *out = value_of(&in, tree.root, SCALARS_USUAL);
-        ERGO(*out == NULL, in.error != OK);
+        out->written = value_of(&in, tree.root);
+        in.is_typed = true;
+        out->typed = out->written != NULL ? value_of(&in, tree.root) : NULL;
+        ERGO(out->typed == NULL, in.error != OK);
     }
     yaml_tree_release(&tree);
     return in.error;
 }
 
-static struct bytes skip_space(struct bytes text)
+/* A copy in which integers and booleans are texts. */
+static json_t *written_of(json_t *value)
 {
-    size_t i = 0;
+    json_t *copy, *item;
+    const char *key;
+    size_t i;
 
-    while (i < text.size && text.data[i] != '\0' && strchr(" \t\r\n", text.data[i]) != NULL) {
-        i++;
+    if (json_is_integer(value)) {
+        return json_sprintf("%" JSON_INTEGER_FORMAT, json_integer_value(value));
     }
-    return bytes_slice(text, i, text.size);
+    if (json_is_boolean(value)) {
+        return json_string(json_is_true(value) ? "true" : "false");
+    }
+    copy = json_copy(value);
+    json_array_foreach(value, i, item)
+    {
+        json_array_set_new(copy, i, written_of(item));
+    }
+    json_object_foreach(value, key, item)
+    {
+        json_object_set_new(copy, key, written_of(item));
+    }
+    return copy;
 }
 
-static enum error read_text(struct bytes text, bool takes_all, json_t **out, struct reason *why)
+enum error yaml_json_read(const char *path, struct bytes text, enum yaml_reading reading,
+                          struct yaml_json *out, struct reason *why)
 {
-    struct bytes start = skip_space(bytes_slice(
-        text, bytes_starts_with(text, BYTES_LITERAL("\xef\xbb\xbf")) ? 3 : 0, text.size));
-    struct reason json_why = {""};
+    const char *ending = strrchr(path, '.');
     enum error error;
 
-    *out = NULL;
-    if (start.size == 0 || (start.data[0] != '{' && start.data[0] != '[')) {
-        return read_yaml(text, takes_all, out, why);
+    *out = (struct yaml_json){};
+    if (ending == NULL || strcasecmp(ending, ".json") != 0) {
+        return read_yaml(text, reading, out, why);
     }
-    /* YAML flow mappings start with a brace, too, but allow unquoted names. */
-    if (json_parse(text, text.size, out, &json_why) == OK) {
-        *out = takes_all ? json_pack("[o]", *out) : *out;
-        return OK;
-    }
-    error = read_yaml(text, takes_all, out, why);
-    start = skip_space(bytes_slice(start, 1, start.size));
-    if (error != OK && start.size > 0 && strchr("\"{[", start.data[0]) != NULL && why != NULL &&
-        odd_character_find(start, 0).kind == ODD_NONE) {
-        *why = json_why;
+    error = json_parse_foreign(text, text.size, YAML_VALUES_MAX + text.size / 4, &out->typed, why);
+    if (error == OK) {
+        out->typed = reading == YAML_READ_ONE ? out->typed : json_pack("[o]", out->typed);
+        out->written = written_of(out->typed);
     }
     return error;
 }
 
-enum error yaml_to_json(struct bytes text, json_t **out, struct reason *why)
+void yaml_json_release(struct yaml_json *file)
 {
-    return read_text(text, false, out, why);
+    json_decref(file->written);
+    json_decref(file->typed);
+    *file = (struct yaml_json){};
 }
 
-enum error yaml_all_to_json(struct bytes text, json_t **out, struct reason *why)
+enum error yaml_to_json(struct bytes text, json_t **out, struct reason *why)
 {
-    return read_text(text, true, out, why);
+    struct yaml_json file = {};
+    enum error error = read_yaml(text, YAML_READ_ONE, &file, why);
+
+    *out = json_incref(file.typed);
+    yaml_json_release(&file);
+    return error;
 }

@@ -6,20 +6,32 @@
 
 #include <jansson.h>
 
-/* Converts files that people write, such as pipelines and release sets, to JSON. Text that begins
- * with '{' or '[' is parsed as JSON if it is valid JSON. Everything else is YAML with the core
- * schema of YAML 1.2. Caisson's documents mostly expect texts, and versions look like numbers,
- * hence these exceptions:
+/* Converts files that people write, such as settings and release sets, to JSON.
  *
- * - A real number (1.10) is a number only below "value", where conditions compare; elsewhere it
- *   stays the text as written.
- * - tag, reason, and all scalars in the lists tags, channels and versions, in annotations and
- *   x509Subject, and directly in require and deny are texts.
+ * Only the reader of a value knows whether 007 or 1.10 is a number or a name. So a file has two
+ * readings of the same shape, which differ only in numbers and booleans. */
+struct yaml_json {
+    json_t *written; /* They are texts, as written. */
+    json_t *typed; /* They have the types of the core schema of YAML 1.2, if JSON has the value. */
+};
+
+enum yaml_reading {
+    YAML_READ_ONE, /* The only document. A second one is refused. */
+    YAML_READ_ALL, /* A list of all documents that are not empty. */
+    /* The same for a file that may belong to another program, whose tags (!name) are ignored. */
+    YAML_READ_FOREIGN,
+};
+
+/* A file whose path ends in ".json" is JSON, and any other is YAML. libyaml reads most JSON too,
+ * but not the surrogate pairs ("\ud83d\ude80") that Python writes. A real number of JSON stays a
+ * number in both readings, because its digits are lost.
  *
- * Duplicate keys and a second document are refused. The caller releases *out. ERROR_INVALID with
- * "line 3: the problem", ERROR_TOO_LARGE. */
+ * Duplicate keys are refused. ERROR_INVALID with the line and the problem, ERROR_TOO_LARGE. Release
+ * *out in any case. */
+enum error yaml_json_read(const char *path, struct bytes text, enum yaml_reading reading,
+                          struct yaml_json *out, struct reason *why);
+void yaml_json_release(struct yaml_json *file);
+/* The typed reading of one YAML document. The caller releases *out. The errors are the same. */
 enum error yaml_to_json(struct bytes text, json_t **out, struct reason *why);
-/* The same for a file with any number of documents: an array of those that are not empty. */
-enum error yaml_all_to_json(struct bytes text, json_t **out, struct reason *why);
 
 #endif

@@ -66,6 +66,9 @@ struct yaml_tree {
 enum error yaml_tree_read(struct bytes text, struct yaml_tree *out, struct reason *why);
 /* The same for a file with any number of documents: the root lists those that are not empty. */
 enum error yaml_tree_read_all(struct bytes text, struct yaml_tree *out, struct reason *why);
+/* The same for a file that may belong to another program. Its own tags, such as GitLab's
+ * !reference, are ignored. */
+enum error yaml_tree_read_foreign(struct bytes text, struct yaml_tree *out, struct reason *why);
 void yaml_tree_release(struct yaml_tree *tree);
 /* The number of a YAML_KIND_INTEGER; false: it does not fit into 64 bits. */
 bool yaml_node_integer(const struct yaml_node *node, int64_t *out);

@@ -77,6 +77,39 @@ static json_t *translate_objects(struct translation *translation, const struct f
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
+static bool takes_types(const struct form_field *field)
+{
+    return field->is_typed || field->type == FORM_NUMBER || field->type == FORM_BOOL ||
+           field->type == FORM_DURATION || field->type == FORM_NUMBER_OR_DURATION ||
+           field->type == FORM_SIZE;
+}
+
+void form_convert_scalars(const struct form_field *fields, json_t *written, const json_t *typed)
+{
+    for (const struct form_field *field = fields; field->name != NULL; field++) {
+        json_t *value = json_object_get(written, field->name), *item;
+        json_t *other = json_object_get(typed, field->name);
+        const char *name;
+        size_t i;
+
+        if (value != NULL && takes_types(field)) {
+            json_object_set(written, field->name, other);
+        } else if (value != NULL && field->type == FORM_OBJECT) {
+            form_convert_scalars(field->fields, value, other);
+        } else if (field->type == FORM_OBJECTS) {
+            json_array_foreach(value, i, item)
+            {
+                form_convert_scalars(field->fields, item, json_array_get(other, i));
+            }
+        } else if (field->type == FORM_NAMED) {
+            json_object_foreach(value, name, item)
+            {
+                form_convert_scalars(field->fields, item, json_object_get(other, name));
+            }
+        }
+    }
+}
+
 json_t *form_grant_read(struct bytes grant)
 {
     const char *text = (const char *)grant.data, *end = text + grant.size;
@@ -187,6 +220,9 @@ static json_t *read_object(struct translation *translation, const struct form_fi
         } else {
             json_object_set_new(out, form_api_name(field), read_value(translation, field, value));
         }
+    }
+    if (fields == form_gate_fields) {
+        form_gate_read_periods(out);
     }
     return out;
 }
@@ -354,7 +390,7 @@ static const char *new_word(const struct form_field *fields, struct bytes word)
 
     for (const struct form_field *field = fields; field->name != NULL && found == NULL; field++) {
         if (field->api != NULL && bytes_equal_string(word, field->api)) {
-            /* A document without a kind has its name in "pipeline". */
+            /* In a sentence, "pipeline" is the noun, and not the key of its name. */
             found = field != form_pipeline_fields ? field->name : NULL;
         } else if (field->fields != NULL && field->fields != fields) {
             found = new_word(field->fields, word);

@@ -29,7 +29,7 @@ enum form_type {
     FORM_OBJECT,  /* With `fields`. */
     FORM_OBJECTS, /* A list of such objects. */
     FORM_NAMED,   /* Such objects under names that the user chose. */
-    FORM_ANY,     /* Only the server's parser knows. */
+    FORM_ANY,     /* Only the server's parser knows. Its scalars are texts, unless is_typed. */
     FORM_SHOWN,   /* A GET adds it, and a PUT ignores it. */
 };
 
@@ -58,7 +58,7 @@ struct form_field {
     enum form_type type;
     const char *about;               /* For editors. */
     const struct form_field *fields; /* The fields of the objects that this field holds. */
-    const char *api;                 /* Its name in the API, which files may use too; NULL: name. */
+    const char *api;                 /* Its name in the API; NULL: name. */
     const char *usual;               /* The default as JSON, which an export omits; NULL: none. */
     const char *unless;              /* Beside this member, the default is another. */
     const char *words; /* A text is one of these, a duration or an object may be: "a b". */
@@ -67,6 +67,7 @@ struct form_field {
     const char *option; /* For FORM_ABSENT_ALL: the argument of --unset; NULL: name. */
     /* In a pipeline: one text is stored as it is, since a list would change the digest. */
     bool keeps_one_text;
+    bool is_typed; /* For FORM_ANY: its numbers and booleans keep their types. */
     /* Reads the other spellings of a value that its type does not cover; see form_value_read(). */
     json_t *(*read)(json_t *value);
 };
@@ -103,6 +104,11 @@ bool form_is_usual(const struct form_field *field, const json_t *object, const j
 /* Does a gate of this type have the field? True for all if there is no such type. */
 bool form_gate_has(const char *type, const struct form_field *field);
 
+/* written and typed are the two readings of a document (node/api/yaml_json.h). Puts the numbers and
+ * booleans of typed into written, in the fields that take them. All other scalars stay texts. */
+void form_convert_scalars(const struct form_field *fields, json_t *written, const json_t *typed);
+/* Rewrites the dates in the periods of a window gate, which has the API's words, as full times. */
+void form_gate_read_periods(json_t *gate);
 /* The value as the API takes it, if a file has another spelling: "1y", "10Gi" or "no" (see
  * base/text/user_value.h), or one text and a list in place of each other. Otherwise it is the same
  * value. The caller owns a reference. */
@@ -114,8 +120,8 @@ json_t *form_value_read(const struct form_kind *kind, const struct form_field *f
  * gate's place. */
 enum error form_check_gate_types(const struct form_kind *kind, const json_t *document,
                                  struct reason *why);
-/* Check the keys of a document and the types of its values. ERROR_INVALID with a sentence that
- * begins with the key: "stages[prod].gates[soak].mni: ...". */
+/* Check the keys of a file's document and the types of its values. ERROR_INVALID with a sentence
+ * that begins with the key: "stages[prod].gates[soak].mni: ...". */
 enum error form_check(const struct form_kind *kind, const json_t *document, struct reason *why);
 /* A value in a document. Both pointers are borrowed from it. */
 struct form_place {
@@ -123,13 +129,13 @@ struct form_place {
     const char *key;      /* In an object; NULL in a list. */
     size_t index;         /* In a list. */
 };
-/* Refuse the first empty value or list entry that its field does not allow. Unlike form_check(),
- * this is also for the older forms of documents, so it ignores unknown keys. ERROR_INVALID with a
- * sentence as above, and *at. */
+/* Refuse the first empty value or list entry that its field does not allow. It ignores unknown
+ * keys. ERROR_INVALID with a sentence as above, and *at. */
 enum error form_check_empty(const struct form_kind *kind, const json_t *document,
                             struct form_place *at, struct reason *why);
-/* The API's object for a document in either spelling, which the caller owns. What is unknown stays,
- * for the server to judge. ERROR_INVALID: a key is there in both spellings, or a grant is none. */
+/* The API's object for a document, which the caller owns. What is unknown stays, for the server to
+ * judge. It takes the API's names too, because the PUT of a pipeline accepts both. ERROR_INVALID: a
+ * key is there in both spellings, or a grant is none. */
 enum error form_read(const struct form_kind *kind, const json_t *document, json_t **out,
                      struct reason *why);
 /* The reverse, without `kind` and without defaults. The caller owns it. */

@@ -17,8 +17,7 @@ constexpr int PLACE_MAX = 200;
 struct check {
     const struct form_kind *kind;
     struct form_place *empty; /* Not NULL: look only for empty values, and put the first here. */
-    bool is_old_form;
-    bool is_for_types; /* Look only at the types of gates. */
+    bool is_for_types;        /* Look only at the types of gates. */
     struct reason *why;
 };
 
@@ -199,15 +198,10 @@ static const char *none_of(const struct form_field *field)
                : "{}";
 }
 
-static bool may_be_empty(const struct check *check, const struct form_field *field,
-                         const json_t *value)
+static bool may_be_empty(const struct form_field *field, const json_t *value)
 {
-    /* Exports of the older forms include empty defaults. */
-    bool is_exported = check->is_old_form && field->usual != NULL &&
-                       strcmp(field->usual, none_of(field)) == 0;
-
-    return !json_is_null(value) && (is_exported || field->empty == FORM_EMPTY_EXPLICIT ||
-                                    (field->empty == FORM_EMPTY_TEXT && json_is_string(value)));
+    return (field->empty == FORM_EMPTY_EXPLICIT && !json_is_null(value)) ||
+           (field->empty == FORM_EMPTY_TEXT && json_is_string(value));
 }
 
 /* Entries of lists, and the values of mappings whose keys are the user's data. */
@@ -246,7 +240,7 @@ static enum error check_empty(const struct check *check, const struct form_field
     if (field->type == FORM_SHOWN || field->empty == FORM_EMPTY_HARMLESS) {
         return OK;
     }
-    if (!is_empty(value) || may_be_empty(check, field, value)) {
+    if (!is_empty(value) || may_be_empty(field, value)) {
         return check_entries(check, field, value, place);
     }
     *check->empty = at;
@@ -340,7 +334,11 @@ static enum error check_object(const struct check *check, const struct form_fiel
         if (check->empty != NULL) {
             error = check_empty(check, field, (struct form_place){object, key, 0}, inner);
         } else if (!check->is_for_types) {
-            error = check_type(check, field, value, inner);
+            error = strcmp(key, field->name) == 0
+                        ? check_type(check, field, value, inner)
+                        : fail(check->why, ERROR_INVALID,
+                               "%s: only the API has this key; in a file, write %s", inner,
+                               field->name);
         }
         if (error != OK || check_objects(check, field, value, inner) != OK) {
             return ERROR_INVALID;
@@ -365,10 +363,7 @@ enum error form_check(const struct form_kind *kind, const json_t *document, stru
 enum error form_check_empty(const struct form_kind *kind, const json_t *document,
                             struct form_place *at, struct reason *why)
 {
-    const struct check check = {.kind = kind,
-                                .empty = at,
-                                .is_old_form = json_object_get(document, "kind") == NULL,
-                                .why = why};
+    const struct check check = {.kind = kind, .empty = at, .why = why};
 
     return check_object(&check, kind->fields, document, "");
 }

@@ -1,19 +1,22 @@
 #include "node/api/forms/form.h"
 
 #include "base/bytes.h"
+#include "base/clock.h"
 #include "base/json.h"
+#include "base/text/instant.h"
 #include "base/text/user_value.h"
 
 /* The fields of a pipeline. Its parsers (promotion/pipelines/pipeline_parse.h) know them by their
  * names in the API. */
 
 #define EXPLICIT .empty = FORM_EMPTY_EXPLICIT
+#define TYPED    .is_typed = true
 #define HARMLESS .empty = FORM_EMPTY_HARMLESS
 /* clang-format off */
 #define PEOPLE {"group", FORM_TEXT, "One of the pipeline's groups"},                               \
                {"users", FORM_TEXTS, "Users, and group:NAME"},                                     \
                {"min", FORM_NUMBER, "How many of them must approve"}
-#define SIGNER {"not_after", FORM_TEXT, "When it expires", .api = "notAfter"},                     \
+#define SIGNER {"not_after", FORM_TEXT, "When it expires", .api = "notAfter", .read = read_time},  \
                {"revoked", FORM_BOOL, "Reject everything that it signed"},                            \
                {"builders", FORM_TEXTS, "The builders whose provenance it may sign"},              \
                {"verifiers", FORM_TEXTS, "The verifiers whose summaries it may sign"},             \
@@ -51,6 +54,43 @@ static json_t *read_groups(json_t *value)
     return groups;
 }
 
+/* --- times ------------------------------------------------------------------------------------ */
+
+/* Options take a day or a minute in UTC, but the log has only RFC 3339. A time in that form stays
+ * as it is written, because it is part of the digest. A duration yields 0, and is refused later. */
+static json_t *read_time(json_t *value)
+{
+    char text[CLOCK_TEXT_MAX];
+    uint64_t ms;
+
+    if (!json_is_string(value) || clock_parse(json_bytes(value), &ms) == OK ||
+        instant_parse(json_bytes(value), 0, &ms, NULL) != OK || ms == 0) {
+        return json_incref(value);
+    }
+    clock_format(ms, text);
+    return json_sprintf("%.19sZ", text); /* Without the milliseconds. */
+}
+
+void form_gate_read_periods(json_t *gate)
+{
+    static const char *const lists[] = {"allow", "deny"}, *const ends[] = {"since", "until"};
+    json_t *period;
+    size_t i;
+
+    /* Beside a time zone, people would take a date for a local one. So it needs its offset. */
+    if (json_object_get(gate, "tz") != NULL || json_object_get(gate, "offset") != NULL) {
+        return;
+    }
+    for (size_t k = 0; k < sizeof lists / sizeof lists[0]; k++) {
+        json_array_foreach(json_object_get(gate, lists[k]), i, period)
+        {
+            for (size_t e = 0; e < sizeof ends / sizeof ends[0]; e++) {
+                json_object_set_new(period, ends[e], read_time(json_object_get(period, ends[e])));
+            }
+        }
+    }
+}
+
 /* --- gates ------------------------------------------------------------------------------------ */
 
 static const struct form_field people[] = {PEOPLE, {}};
@@ -79,7 +119,7 @@ static const struct form_field platforms[] = {
 static const struct form_field condition[] = {
     {"pointer", FORM_TEXT, "A JSON pointer into the predicate", HARMLESS},
     {"op", FORM_TEXT, "The comparison", .words = "== != < <= > >= in matches exists"},
-    {"value", FORM_ANY, "The value to compare with", HARMLESS},
+    {"value", FORM_ANY, "The value to compare with", HARMLESS, TYPED},
     {},
 };
 
@@ -91,7 +131,7 @@ static const struct form_field package[] = {
 
 static const struct form_field exception[] = {
     {"cve", FORM_TEXT, "The vulnerability"},
-    {"until", FORM_TEXT, "When the exception expires"},
+    {"until", FORM_TEXT, "When the exception expires", .read = read_time},
     {"reason", FORM_TEXT, "Why it is ignored"},
     {"by", FORM_TEXT, "Who decided to ignore it", HARMLESS},
     {},
@@ -196,13 +236,13 @@ const struct form_field form_gate_fields[] = {
     {"deny_licenses", FORM_TEXTS, "The denied licenses", .api = "denyLicenses"},
     {"deny_packages", FORM_OBJECTS, "The denied packages", package, .api = "denyPackages",
      EXPLICIT},
-    {"max", FORM_ANY, "The maximum number of vulnerabilities, by severity: {critical: 0}",
-     EXPLICIT},
+    {"max", FORM_ANY, "The maximum number of vulnerabilities, by severity: {critical: 0}", EXPLICIT,
+     TYPED},
     {"max_fixable", FORM_ANY, "The maximum number of vulnerabilities that have a fix, by severity",
-     .api = "maxFixable", EXPLICIT},
+     .api = "maxFixable", EXPLICIT, TYPED},
     {"max_unfixable", FORM_ANY,
      "The maximum number of vulnerabilities that have no fix, by severity", .api = "maxUnfixable",
-     EXPLICIT},
+     EXPLICIT, TYPED},
     {"ignore", FORM_OBJECTS, "Vulnerabilities to ignore", exception, HARMLESS},
     {"vex", FORM_TEXTS, "The keys whose OpenVEX statements are accepted"},
     {"scanners", FORM_TEXTS, "The accepted scanners"},
@@ -285,9 +325,9 @@ static const struct form_field identity[] = {
     {"x509_subject", FORM_ANY, "Parts of the certificate's subject: {O: Acme}",
      .api = "x509Subject"},
     {"repository", FORM_ANY, "The repositories whose CI runs may sign, such as acme/shop"},
-    {"repository_id", FORM_ANY, "The same by their IDs", .api = "repositoryId"},
+    {"repository_id", FORM_ANY, "The same by their IDs", .api = "repositoryId", TYPED},
     {"owner", FORM_ANY, "The owners or groups of those repositories"},
-    {"owner_id", FORM_ANY, "The same by their IDs", .api = "ownerId"},
+    {"owner_id", FORM_ANY, "The same by their IDs", .api = "ownerId", TYPED},
     {"ref", FORM_ANY, "The branches or tags of those runs, such as refs/heads/main"},
     {"trigger", FORM_ANY, "The events that started them, such as push"},
     {"runner", FORM_ANY, "Their kinds of runner, such as github-hosted"},
@@ -298,7 +338,8 @@ static const struct form_field identity[] = {
 static const struct form_field root[] = {
     {"pem", FORM_TEXT, "The root CA and its intermediate CAs"},
     {"crls", FORM_TEXT, "Their revocation lists"},
-    {"trusted_root", FORM_ANY, "The content of Sigstore's trusted_root.json", .api = "trustedRoot"},
+    {"trusted_root", FORM_ANY, "The content of Sigstore's trusted_root.json", .api = "trustedRoot",
+     TYPED},
     {"trusted_root_file", FORM_TEXT, "A file with that content, relative to this file"},
     {},
 };
