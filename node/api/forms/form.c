@@ -84,6 +84,19 @@ static bool takes_types(const struct form_field *field)
            field->type == FORM_SIZE;
 }
 
+static void spell_booleans(json_t *written, json_t *typed)
+{
+    const char *key;
+    json_t *value;
+
+    json_object_foreach(typed, key, value)
+    {
+        if (json_is_boolean(value)) {
+            json_object_set_new(written, key, json_string(json_is_true(value) ? "true" : "false"));
+        }
+    }
+}
+
 void form_convert_scalars(const struct form_field *fields, json_t *written, const json_t *typed)
 {
     for (const struct form_field *field = fields; field->name != NULL; field++) {
@@ -94,6 +107,8 @@ void form_convert_scalars(const struct form_field *fields, json_t *written, cons
 
         if (value != NULL && takes_types(field)) {
             json_object_set(written, field->name, other);
+        } else if (field->has_json_texts) {
+            spell_booleans(value, other);
         } else if (value != NULL && field->type == FORM_OBJECT) {
             form_convert_scalars(field->fields, value, other);
         } else if (field->type == FORM_OBJECTS) {
@@ -158,6 +173,7 @@ static json_t *text_of(json_t *value,
 
 json_t *form_value_read(const struct form_kind *kind, const struct form_field *field, json_t *value)
 {
+    uint64_t number;
     bool is_true;
 
     if (field->read != NULL) {
@@ -169,6 +185,10 @@ json_t *form_value_read(const struct form_kind *kind, const struct form_field *f
     case FORM_TEXTS:
     case FORM_GRANTS:
         return field->keeps_one_text ? json_copy(value) : user_list_read(value);
+    case FORM_NUMBER:
+        return bytes_to_uint(json_bytes(value), &number) == OK && number <= INT64_MAX
+                   ? json_integer((json_int_t)number)
+                   : json_incref(value);
     case FORM_BOOL:
         return user_bool_parse(json_bytes(value), &is_true, NULL) == OK ? json_boolean(is_true)
                                                                         : json_incref(value);

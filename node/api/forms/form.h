@@ -68,6 +68,8 @@ struct form_field {
     /* In a pipeline: one text is stored as it is, since a list would change the digest. */
     bool keeps_one_text;
     bool is_typed; /* For FORM_ANY: its numbers and booleans keep their types. */
+    /* A mapping whose texts are compared with JSON, in which True is spelled "true". */
+    bool has_json_texts;
     /* Reads the other spellings of a value that its type does not cover; see form_value_read(). */
     json_t *(*read)(json_t *value);
 };

@@ -60,13 +60,15 @@ static json_t *read_groups(json_t *value)
  * as it is written, because it is part of the digest. A duration yields 0, and is refused later. */
 static json_t *read_time(json_t *value)
 {
+    json_t *time = user_text_read(value);
     char text[CLOCK_TEXT_MAX];
     uint64_t ms;
 
-    if (!json_is_string(value) || clock_parse(json_bytes(value), &ms) == OK ||
-        instant_parse(json_bytes(value), 0, &ms, NULL) != OK || ms == 0) {
-        return json_incref(value);
+    if (!json_is_string(time) || clock_parse(json_bytes(time), &ms) == OK ||
+        instant_parse(json_bytes(time), 0, &ms, NULL) != OK || ms == 0) {
+        return time;
     }
+    json_decref(time);
     clock_format(ms, text);
     return json_sprintf("%.19sZ", text); /* Without the milliseconds. */
 }
