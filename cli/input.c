@@ -134,18 +134,34 @@ int cli_read_file(const char *path, size_t limit, struct buffer *out)
     return CLI_OK;
 }
 
-json_t *cli_read_yaml(const char *path)
+static struct yaml_json read_yaml(const char *path)
 {
     struct reason why = {""};
-    json_t *document = NULL;
+    struct yaml_json file = {};
     struct buffer text;
 
     if (cli_read_file(path, PIPELINE_SIZE_MAX, &text) == CLI_OK &&
-        yaml_to_json(buffer_view(&text), &document, &why) != OK) {
+        yaml_json_read(path, buffer_view(&text), YAML_READ_ONE, &file, &why) != OK) {
         (void)cli_fail(CLI_USAGE, "%s, %s", path, why.text);
     }
     buffer_release(&text);
-    return document;
+    return file;
+}
+
+json_t *cli_read_yaml(const char *path)
+{
+    struct yaml_json file = read_yaml(path);
+
+    json_decref(file.written);
+    return file.typed;
+}
+
+json_t *cli_read_yaml_texts(const char *path)
+{
+    struct yaml_json file = read_yaml(path);
+
+    json_decref(file.typed);
+    return file.written;
 }
 
 bool cli_is_regular(const char *path)

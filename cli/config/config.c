@@ -30,7 +30,6 @@ static int take_paths(const struct cli_args *args)
     if (args->n == 1) {
         given.choice.paths = (struct cli_list){{args->items[0]}, 1};
     }
-    given.choice.is_strict = args->spelling == CLI_NEW;
     return CLI_OK;
 }
 
@@ -95,7 +94,6 @@ static const struct cli_option released_options[] = {
     FILE_OPTIONS,
     CLI_OPTION("--prune", given.choice.prunes),
     CLI_OLD_OPTION("--files", given.choice.paths),
-    CLI_OLD_OPTION("--only", given.choice.only),
     {},
 };
 
@@ -149,7 +147,6 @@ static const char *const export_usage =
 static const struct cli_option export_options[] = {
     CLI_OPTION("--to", given.folder),
     CLI_OPTION("--kind", given.choice.kinds),
-    CLI_OLD_OPTION("--only", given.choice.only),
     {},
 };
 
@@ -196,11 +193,8 @@ static int check_known(const json_t *settings)
 
 static int export_settings(const json_t *settings, const char *folder)
 {
-    int code = config_choice_check(&given.choice, settings);
+    int code = config_choice_check(&given.choice);
 
-    if (code == CLI_OK && folder != NULL && given.folder == NULL && !config_has_documents(folder)) {
-        return config_export_lists(folder, settings, &given.choice);
-    }
     code = code != CLI_OK ? code : check_known(settings);
     if (code != CLI_OK) {
         return code;

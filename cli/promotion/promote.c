@@ -95,7 +95,7 @@ static int add_image_of_set(struct request *request, json_t *image)
 static int add_set(struct request *request)
 {
     static const char *const allowed[] = {"pipeline", "reason", "images", NULL};
-    json_t *document = cli_read_yaml(given.set);
+    json_t *document = cli_read_yaml_texts(given.set);
     const json_t *images;
     const char *reason = NULL, *pipeline = NULL;
     struct reason why = {""};

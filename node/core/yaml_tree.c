@@ -106,6 +106,7 @@ struct reader {
     yaml_parser_t parser;
     yaml_event_t event;
     struct bytes text;
+    bool ignores_tags;
     struct yaml_tree *tree;
     struct yaml_cost cost; /* So far. */
     void *anchors;         /* Nodes by their anchors, for tsearch(). */
@@ -208,7 +209,7 @@ static struct yaml_node *read_scalar(struct reader *in)
         refuse(in, typo.text);
         in->tree->names_line = true;
     } else if (tag != NULL) {
-        if (!tagged_kind(tag, node, &node->kind)) {
+        if (!in->ignores_tags && !tagged_kind(tag, node, &node->kind)) {
             refuse(in, "this tag (!...) is not supported, or does not match the value");
         }
     } else if (in->event.data.scalar.style == YAML_PLAIN_SCALAR_STYLE) {
@@ -325,7 +326,7 @@ static struct yaml_node *read_items(struct reader *in, enum yaml_kind kind, cons
     struct yaml_item **end = &node->items;
     const struct yaml_node *merged = NULL;
 
-    if (tag != NULL && !name_is_listed(tag, tags)) {
+    if (tag != NULL && !in->ignores_tags && !name_is_listed(tag, tags)) {
         refuse(in, "this tag (!...) is not supported");
     }
     while (in->error == OK && next(in) && in->event.type != YAML_SEQUENCE_END_EVENT &&
@@ -437,9 +438,10 @@ static const struct yaml_node *read_documents(struct reader *in)
     return list;
 }
 
-enum error yaml_tree_read_all(struct bytes text, struct yaml_tree *out, struct reason *why)
+static enum error read_all(struct bytes text, bool ignores_tags, struct yaml_tree *out,
+                           struct reason *why)
 {
-    struct reader in = {.text = text, .tree = out, .error = OK, .why = why};
+    struct reader in = {.text = text, .ignores_tags = ignores_tags, .tree = out, .why = why};
 
     *out = (struct yaml_tree){.root = NULL};
     CHECK(yaml_parser_initialize(&in.parser) == 1);
@@ -454,6 +456,16 @@ enum error yaml_tree_read_all(struct bytes text, struct yaml_tree *out, struct r
     yaml_parser_delete(&in.parser);
     tdestroy(in.anchors, keep_node);
     return in.error;
+}
+
+enum error yaml_tree_read_all(struct bytes text, struct yaml_tree *out, struct reason *why)
+{
+    return read_all(text, false, out, why);
+}
+
+enum error yaml_tree_read_foreign(struct bytes text, struct yaml_tree *out, struct reason *why)
+{
+    return read_all(text, true, out, why);
 }
 
 enum error yaml_tree_read(struct bytes text, struct yaml_tree *out, struct reason *why)

@@ -42,9 +42,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         translate(value);
         json_decref(value);
     }
-    if (yaml_all_to_json(buffer_view(&text), &value, &why) == OK) {
-        CHECK(json_is_array(value));
-        json_decref(value);
+    for (int is_json = 0; is_json <= 1; is_json++) {
+        struct yaml_json file;
+
+        if (yaml_json_read(is_json ? "a.json" : "a.yaml", buffer_view(&text), YAML_READ_FOREIGN,
+                           &file, &why) == OK) {
+            CHECK(json_is_array(file.written) && json_is_array(file.typed));
+            form_convert_scalars(form_pipeline_fields, json_array_get(file.written, 0),
+                                 json_array_get(file.typed, 0));
+        }
+        yaml_json_release(&file);
     }
     buffer_release(&text);
     return 0;

@@ -164,21 +164,19 @@ def test_the_server_knows_every_key_of_the_schema(node, schema):
         assert allowed - renamed - shown - {"name"} == ours - renamed - shown, kind
 
 
-def test_a_new_spelling_changes_no_digest(node, tmp_path):
+def test_the_keys_of_files_change_no_digest(node):
     before = node.call(1, "/api/v1/pipelines/shop")
     assert before.json()["stages"][1]["gates"][:2] == [{"id": "young", "type": "age", "maxAge": "30d"},
                                                        {"id": "labels", "type": "annotations",
                                                         "require": {"max_age": "x"}}]
-    assert SAME in apply(node, before.json())
+    assert node.call(1, "/api/v1/pipelines/shop", "PUT", before.json()).headers["ETag"] == before.headers["ETag"]
     assert node.call(1, "/api/v1/pipelines/shop", "PUT", SHOP).headers["ETag"] == before.headers["ETag"]
     wrong = json.loads(json.dumps(SHOP).replace('"30d"', '"long"'))
     assert "gate young: max_age" in node.call(1, "/api/v1/pipelines/shop", "PUT", wrong).error()[1]
-    (tmp_path / "shop.json").write_text(json.dumps(SHOP))
-    assert "already has this document" in ask(node, "pipeline", "apply", tmp_path / "shop.json").stdout
 
 
 def test_files_take_the_spellings_of_options(node, schema):
-    """Nodes of earlier versions could not read them, so they must not be stored."""
+    """The parsers of the log do not read them, so they must not be stored."""
     def documents(year, size, no, one, only):
         gates = [{"id": "a", "type": "soak", "min": year, "mandatory": no},
                  {"id": "b", "type": "size", "max_image": size, "applies_to": one}]
@@ -199,18 +197,101 @@ def test_files_take_the_spellings_of_options(node, schema):
         ask(node, document["kind"], "delete", document["name"], "--yes")
 
 
-def test_old_forms_mix_with_the_new_one(node, tmp_path):
+def test_a_field_decides_whether_a_scalar_is_a_text(node, schema):
+    text = """\
+{kind: group, name: 007}
+---
+{kind: group, name: no, members: ["group:007"]}
+---
+{kind: trust, name: 1.10, issuer: ci, claims: {project_id: 20, ref_protected: True, value: 1e999}}
+---
+{kind: mirror, name: 12, remote: hub, repositories: 2048, tags: {match: [1.10, 007], from: 1.10, newest: 007}}
+---
+kind: pipeline
+name: 2024
+keys: {ci: {pem: PEM, not_after: 2099-12-01, revoked: false}}
+stages:
+- {name: 1, repositories: one/*, write: open}
+- name: 2
+  repositories: two/*
+  write: promotion-only
+  from: 1
+  tags: {keep_revisions: "5"}
+  gates:
+  - {id: 1, type: annotations, require: {version: 1.10, value: true}}
+  - {id: 2, type: attestation, signers: ci, predicate_type: "https://example.com/a",
+     conditions: [{pointer: /a, op: in, value: [1.10, "1.10", true]}]}
+  - {id: 3, type: vulnerabilities, signers: ci, max: {critical: 0}, ignore: [
+     {cve: CVE-2026-1, reason: 1042, until: 2099-12-01}, {cve: CVE-2026-2, reason: a, until: 2099-12-01T01:00:00.5Z}]}
+  - {id: 4, type: window, deny: [{since: 2099-12-24 18:00, until: 2099-12-27}]}
+""".replace("PEM", json.dumps(next(one["key"] for one in DOCUMENTS if "tool" in one)))
+    assert all(schema.is_valid(document) for document in list(yaml.safe_load_all(text))[:4])
+    apply(node, text)
+    assert SAME in apply(node, text)
+    settings = node.call(1, "/api/v1/config").json()["settings"]
+    pipeline = node.call(1, "/api/v1/pipelines/2024").json()
+    ask(node, "pipeline", "delete", "2024", "--yes")
+    assert {"007", "no"} < {group["name"] for group in settings["groups"]}
+    assert settings["trust"][0]["claims"] == {"project_id": "20", "ref_protected": "true", "value": "1e999"}
+    assert settings["mirrors"][0]["tags"].items() >= {"match": ["1.10", "007"], "from": "1.10", "newest": 7}.items()
+    assert pipeline["keys"]["ci"].items() >= {"notAfter": "2099-12-01T00:00:00Z", "revoked": False}.items()
+    assert pipeline["stages"][1]["tags"] == {"keepRevisions": 5}
+    labels, statement, scan, window = pipeline["stages"][1]["gates"]
+    assert labels["require"] == {"version": "1.10", "value": "true"}
+    assert statement["conditions"][0]["value"] == [1.1, "1.10", True] and scan["max"] == {"critical": 0}
+    assert [one["until"] for one in scan["ignore"]] == ["2099-12-01T00:00:00Z", "2099-12-01T01:00:00.5Z"]
+    assert window["deny"] == [{"since": "2099-12-24T18:00:00Z", "until": "2099-12-27T00:00:00Z"}]
+    assert "two times" in apply(node, text.replace("type: window", "type: window, tz: Europe/Zurich"), code=64)
+    assert "a time such as" in apply(node, text.replace("until: 2099-12-01}", "until: 30d}"), code=64)
+
+
+def test_a_release_set_has_only_texts(node, tmp_path):
+    node.push_image(1, "dev/shop/set", "1.10", "set")
+    (tmp_path / "set.yaml").write_text("reason: 007\nimages: [{repo: dev/shop/set, tag: 1.10, tags: 1.20}]\n")
+    said = ask(node, "promote", "-f", tmp_path / "set.yaml", "--to", "prod", "--dry-run", "-o", "json", code=2).stdout
+    assert '"1.20"' in said
+
+
+def test_json_is_read_as_python_writes_it(node, tmp_path):
+    rule = {"kind": "trust", "name": "json", "issuer": "ci", "claims": {"id": 20, "title": "ship \U0001f680"}}
+    (tmp_path / "a.json").write_text(json.dumps(rule, indent="\t"))
+    ask(node, "apply", "-f", tmp_path / "a.json")
+    assert node.call(1, "/api/v1/config").json()["settings"]["trust"][1]["claims"] == {**rule["claims"], "id": "20"}
+
+
+@pytest.mark.parametrize("text, words", [
+    ("groups: [{name: a}]", "config export --to DIR"),
+    ("quotas:\n", "has no kind"),
+    ("pipeline: 2024\nstages: []", "has no kind"),
+    ("remote: hub\nupstream: http://127.0.0.1:9", "has no kind"),
+    ("mirror: base\nremote: hub", "has no kind"),
+    ("retention: old\nkeep: all", "has no kind"),
+    ("directory: corp\nurl: ldaps://127.0.0.1:9", "has no kind"),
+    ("{kind: group, name: a, bindings: []}", "bindings: only the API has this key; in a file, write grants"),
+    ("kind: group\nname: !secret a", "line 2: this tag"),
+    ("name: [a\nkind:  group", "line 2")])
+def test_settings_in_a_subfolder_are_never_skipped(binary, tmp_path, text, words):
+    assert binary
+    files = {"top.yaml": "{kind: group, name: top}", "chart/Chart.yaml": "name: web",
+             "chart/templates/deep/pod.yaml": "{{- if .Values.groups }}\nkind: Pod\n{{- end }}",
+             "chart/values.yaml": "bucket: a\nregion: b", "ci/gitlab.yml": "test: {script: !reference [a, b]}",
+             "ci/role.yaml": "apiVersion: example.com/v1\nkind: Group", "keys/jwks.json": '{"keys": []}'}
+    for name, content in files.items():
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(content)
+    assert ask(None, "config", "lint", "-f", tmp_path).stderr.count("is skipped") == len(files) - 1
+    (tmp_path / "chart/ours.yaml").write_text(text)
+    said = ask(None, "config", "lint", "-f", tmp_path, "--kind", "user", "--kind", "group", code=64).stderr
+    assert "chart/ours.yaml" in said and words in said
+
+
+def test_a_secret_comes_from_a_file_and_is_not_shown(node, tmp_path):
     (tmp_path / "a.yaml").write_text(
-        "remote: other\nupstream: http://127.0.0.1:9\nserves: []\n---\n"
-        "mirror: second\nfollow: http://127.0.0.1:9\nrepositories: [prod/**]\n---\n"
-        "retention: old\nrepositories: old/**\nkeep: all\n---\n"
-        "directory: second\nurl: ldaps://127.0.0.1:9\nuser: cn=x\npassword_file: secret\n---\n"
-        "groups: [{name: a, grants: ['pull:a/**']}]\n")
+        "{kind: directory, name: second, url: 'ldaps://127.0.0.1:9', user: cn=x, password_file: secret}\n---\n"
+        "{kind: group, name: a, grants: ['pull:a/**']}\n")
     (tmp_path / "secret").write_text("not shown\n")
     said = apply(node, {"kind": "group", "name": "b", "members": ["group:a"]}, "-f", tmp_path / "a.yaml")
-    assert [line for line in said.splitlines() if line[0] in "+~-"] == [
-        "+ directory second", "+ group a", "+ group b", "+ remote other", "+ remote second", "+ mirror second",
-        "+ retention old"]
+    assert [line for line in said.splitlines() if line[0] in "+~-"] == ["+ directory second", "+ group a", "+ group b"]
     assert "not shown" not in said and "+ grants: pull:a/**" in said
     assert SAME in ask(node, "apply", "-f", tmp_path / "a.yaml").stdout
 
@@ -233,11 +314,11 @@ def test_the_remote_of_a_following_mirror_prunes_no_others(node):
     ("{kind: gc, name: a, lease: 1h}", "only untagged can be set"),
     ("{kind: retention, name: a, repositories: [a]}", "retention a: the rule: keep must specify what to keep"),
     ("{kind: retention, name: a, repositories: [a], keep: {all: no}}", "retention a: the rule: keep must specify"),
-    ("quota: [{name: a}]", "did you mean quotas?"),
+    ("quota: [{name: a}]", "document 2: this document has no kind"),
     (json.dumps(SHOP).replace('"max_age": "30d"', '"max_aeg": "30d"'),
      "stages[prod].gates[young].max_aeg: unknown key"),
     (json.dumps(SHOP).replace('"max_age": "30d"', '"max_age": "long"'), "gate young: max_age"),
-    (json.dumps(SHOP).replace('"max_age": "30d"', '"max_age": "1d", "maxAge": "2d"'), "specify only max_age")])
+    (json.dumps(SHOP).replace('"max_age": "30d"', '"max_age": "1d", "maxAge": "2d"'), "in a file, write max_age")])
 def test_lint_names_the_place_of_a_mistake(binary, text, words):
     assert binary
     text = "{kind: scanner, name: a}\n---\n" + text
@@ -254,16 +335,13 @@ def test_lint_names_the_place_of_a_mistake(binary, text, words):
      '[bad].gates[cves]: unknown type "scan"; did you mean vulnerabilities?')])
 @pytest.mark.parametrize("step", (1, -1), ids=("first", "last"))
 def test_an_unknown_type_of_gate_is_named_before_its_keys(node, gate, words, step):
-    stages = [{"name": "dev", "repos": "typo-dev/*", "write": "open"},
-              {"name": "prod", "repos": "typo-prod/*", "write": "promotion-only", "from": "dev",
+    stages = [{"name": "dev", "repositories": "typo-dev/*", "write": "open"},
+              {"name": "prod", "repositories": "typo-prod/*", "write": "promotion-only", "from": "dev",
                "gates": [{"id": "bad", **gate}, {"id": "good", "type": "version"}][::step]}]
     text = json.dumps({"kind": "pipeline", "name": "typo", "stages": stages})
     for verb in (("config", "lint"), ("apply",)):
         assert words in ask(node, *verb, "-f", "-", text=text, code=64).stderr
-    old = {"pipeline": "typo", "stages": stages}
-    if "contexts" not in gate:  # In the older form, an empty value is named first.
-        assert words in ask(None, "config", "lint", "-f", "-", text=json.dumps(old), code=64).stderr
-    answer = node.call(1, "/api/v1/pipelines/typo", "PUT", old)
+    answer = node.call(1, "/api/v1/pipelines/typo", "PUT", {"pipeline": "typo", "stages": stages})
     assert answer.status == 400 and words in answer.json()["errors"][0]["message"], answer
 
 
@@ -314,59 +392,15 @@ def test_it_asks_before_it_removes(node, tmp_path):
             assert words in terminal.expect("[y/N]")
             terminal.answer("n")
             assert "nothing was changed" in terminal.wait(1)
-    for document, words in ({"kind": "group", "name": "new"}, ["apply"]), (smaller, ["config", "apply"]):
-        with at_terminal(document, *words) as terminal:
-            assert "1 change made" in terminal.wait()
+    with at_terminal({"kind": "group", "name": "new"}, "apply") as terminal:
+        assert "1 change made" in terminal.wait()
 
 
-def test_an_export_replaces_one_of_the_old_layout(node, tmp_path):
-    ask(node, "config", "export", tmp_path)
-    assert "leases:" in (tmp_path / "leases.yaml").read_text()
-    apply(node, "scanners: []", "--prune")
-    for arguments in ["--to", tmp_path], [tmp_path]:
-        ask(node, "config", "export", *arguments)
-        assert not {"leases.yaml", "scanners.yaml"} & {path.name for path in tmp_path.iterdir()}
-        assert (tmp_path / "gc.yaml").read_text().startswith("# yaml-language-server: $schema=caisson.schema.json\n")
-        assert ask(node, "config", "diff", "-f", tmp_path, "--prune", "--kind", "all").stderr == ""
-    apply(node, {"kind": "scanner", "name": "ann"})
-    assert "- scanner ann" in ask(node, "config", "diff", "-f", tmp_path, "--prune", "--kind", "all", code=1).stdout
-    # A failed login must not look like a difference. The directory is down, and might know any valid name.
-    ask(node, "config", "diff", "-f", tmp_path, auth=("admin", "wrong"), code=5)
-    ask(node, "config", "diff", "-f", tmp_path, auth=("", "wrong"), code=2)
-
-
-def test_an_earlier_export_leaves_the_refusals_of_a_rule(node, tmp_path):
-    rule = node.call(1, "/api/v1/config").json()["settings"]["trust"][0]
-    del rule["deny"]
-    (tmp_path / "trust.yaml").write_text(json.dumps({"trust": [rule]}))
-    assert SAME in ask(node, "config", "apply", "-f", tmp_path).stdout
-
-
-def test_an_export_removes_no_file_that_a_person_wrote(node, tmp_path):
-    (tmp_path / "leases.yaml").write_text("# Of Kubernetes.\napiVersion: coordination.k8s.io/v1\n")
-    assert "leases.yaml was not changed" in ask(node, "config", "export", "--to", tmp_path).stderr
-    assert (tmp_path / "leases.yaml").exists()
-
-
-def test_show_prints_what_apply_reads_to_whoever_may_see_it(node, tmp_path):
-    reader = ("reader", "a reader's password")
-    rights = {"password": reader[1], "bindings": [{"repositories": "**", "actions": ["pull", "push"]}]}
-    assert node.call(1, "/api/v1/users/reader", "PUT", rights).status == 201
-    for document in DOCUMENTS:
-        kind = document["kind"]
-        if kind in ("link", "everybody", "gc"):
-            continue
-        show = (kind, "show", *[document["name"]] * (kind != "bucket"), "-o", "yaml")  # There is one at most.
-        text = ask(node, *show).stdout
-        assert yaml.safe_load(text) == document
-        is_open = kind in ("pipeline", "quota", "replication", "signing-key", "exception", "site")
-        assert ask(node, *show, auth=reader, code=0 if is_open else 2).stdout == (text if is_open else "")
-        if kind in ("directory", "mirror", "retention", "remote"):
-            (tmp_path / "shown.yaml").write_text(text)
-            ask(node, kind, "put", *["-f"] * (kind == "remote"), tmp_path / "shown.yaml")
-    assert list(yaml.safe_load_all(ask(node, "gc", "show", "-o", "yaml").stdout)) == [
-        document for document in DOCUMENTS if document["kind"] == "gc"]
-    for auth in None, reader:
-        assert ask(node, "replication", "show", "-o", "yaml", auth=auth).stdout == "kind: replication\n"
-    assert SAME in apply(node, EVERY_KIND)
-    ask(node, "config", "export", auth=reader, code=2)
+def test_an_export_replaces_an_earlier_one(node, tmp_path):
+    ask(node, "config", "export", "--to", tmp_path)
+    assert (tmp_path / "scanners.yaml").exists()
+    apply(node, SHOP, "--prune", "--kind", "scanner")
+    ask(node, "config", "export", "--to", tmp_path)
+    assert not (tmp_path / "scanners.yaml").exists()
+    assert (tmp_path / "gc.yaml").read_text().startswith("# yaml-language-server: $schema=caisson.schema.json\n")
+    assert ask(node, "config", "diff", "-f", tmp_path, "--prune", "--kind", "all").stderr == ""

@@ -90,27 +90,33 @@ static void test_yaml__types_are_those_of_the_core_schema(void **)
     }
 }
 
+static void expect_written(const char *path, const char *text, const char *json)
+{
+    struct yaml_json file;
+    json_t *wanted = json_loads(json, 0, NULL);
+
+    assert_int_equal(yaml_json_read(path, bytes_of_string(text), YAML_READ_ONE, &file, NULL), OK);
+    assert_true(json_equal(file.written, wanted));
+    json_decref(wanted);
+    yaml_json_release(&file);
+}
+
 static void test_yaml__versions_stay_texts(void **)
 {
-    expect("{min: 2, is: True, tag: 1.10}", "{\"is\":true,\"min\":2,\"tag\":\"1.10\"}");
-    expect("require: {version: 1.10, build: 007, ok: True}\ndeny: [1e3, 12]\n",
-           "{\"deny\":[\"1e3\",\"12\"],"
-           "\"require\":{\"build\":\"007\",\"ok\":\"True\",\"version\":\"1.10\"}}");
-    expect("{reason: 1042, annotations: {a: 1}}",
-           "{\"annotations\":{\"a\":\"1\"},\"reason\":\"1042\"}");
-    expect("deny: [{days: 2}]\ntags: [1.0, 2]\nmore: {tags: {keep: 5}}\n",
-           "{\"deny\":[{\"days\":2}],\"more\":{\"tags\":{\"keep\":5}},\"tags\":[\"1.0\",\"2\"]}");
+    expect_written("a.yaml", "[1.10, 007, True, no, 1e999, .inf, ~, {a: [0x1F]}]",
+                   "[\"1.10\", \"007\", \"True\", \"no\", \"1e999\", \".inf\", null,"
+                   " {\"a\": [\"0x1F\"]}]");
+    expect("[1e999, .inf]", "[\"1e999\",\".inf\"]");
 }
 
 static void test_yaml__json_is_read_as_json(void **)
 {
-    expect("{\"a\": \"ship it? \\ud83d\\ude80\", \"b\": 1.5}",
-           "{\"a\":\"ship it? \xf0\x9f\x9a\x80\",\"b\":1.5}");
-    expect("\xef\xbb\xbf\n{\n\t\"a\": 1}\n", "{\"a\":1}");
+    expect_written("a.JSON", "{\"a\": \"\\ud83d\\ude80\", \"b\": [1.5, 20, true]}",
+                   "{\"a\": \"\xf0\x9f\x9a\x80\", \"b\": [1.5, \"20\", \"true\"]}");
+    expect("\xef\xbb\xbf\n{\n\t\"a\":\t\"b\\/c\"}\n", "{\"a\":\"b/c\"}");
     expect("{a: b}", "{\"a\":\"b\"}");
     expect("[a, 'b']", "[\"a\",\"b\"]");
-    expect_error(BYTES_LITERAL("{\"a\": 1,\n \"b\": ]"), "line 2, column");
-    expect_error(BYTES_LITERAL("{a: 1,\n b: ]"), "line 2: ");
+    expect_error(BYTES_LITERAL("{\"a\": 1,\n \"b\": ]"), "line 2: ");
 }
 
 static void test_yaml__errors_name_the_line(void **)
@@ -123,7 +129,6 @@ static void test_yaml__errors_name_the_line(void **)
     expect_error(BYTES_LITERAL("a:\n\t- b\n"), "line 2: ");
     expect_error(BYTES_LITERAL("a: b\nc: \xe4\n"), "line 2, column 4 has a byte that is not UTF-8");
     expect_error(BYTES_LITERAL("a: 1\nb: \"\\0\"\n"), "line 2: a string must not contain");
-    expect_error(BYTES_LITERAL("value: .inf\n"), "line 1: JSON cannot represent this number");
     expect_error(BYTES_LITERAL("a: !secret x\n"), "line 1: this tag");
     expect_error(BYTES_LITERAL("a: !!int x\n"), "line 1: this tag");
     expect_error(BYTES_LITERAL("? [a]\n: b\n"), "line 1: a key must be a plain string");
