@@ -184,7 +184,7 @@ static int check_known(const json_t *settings)
 
 static int export_settings(const json_t *settings, const char *folder)
 {
-    int code = config_choice_check(&given.choice, settings);
+    int code = config_choice_check(&given.choice);
 
     code = code != CLI_OK ? code : check_known(settings);
     if (code != CLI_OK) {
