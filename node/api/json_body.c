@@ -46,15 +46,6 @@ enum error json_body_check_name(const json_t *body, const char *place, struct by
                       place, BYTES_ARG(name));
 }
 
-enum error json_body_check_forcible(struct api_call *call, const char *place,
-                                    const char *const *allowed)
-{
-    static const char *const force[] = {"force", NULL};
-
-    return document_check_members(call->body, place, allowed, call->exchange != NULL ? force : NULL,
-                                  call->why);
-}
-
 enum error json_body_check_force(struct api_call *call, const char *place,
                                  const struct reason *warning, const char *command)
 {

@@ -26,9 +26,6 @@ enum error json_body_check_texts(const json_t *body, const char *place, const ch
 enum error json_body_check_name(const json_t *body, const char *place, struct bytes name,
                                 struct reason *why);
 
-/* Like api_check_members(), for a setting that may do harm: a request may also have "force". */
-enum error json_body_check_forcible(struct api_call *call, const char *place,
-                                    const char *const *allowed);
 /* If there is a warning, refuse the setting unless the body has "force": true. A file cannot have
  * that, and is told the command that can: "cache create". */
 enum error json_body_check_force(struct api_call *call, const char *place,

@@ -16,7 +16,7 @@ struct worker;
 /* Parses a pipeline, and appends sentences to warnings. ERROR_INVALID. */
 enum error lint_pipeline(const json_t *document, json_t *warnings, struct reason *why);
 /* Appends the sentences about a setting, each with its kind and name. kind is a list of
- * node/api/config/kinds.h; other kinds and invalid settings have no warnings. Only a scope with a
+ * form_kinds[]; other kinds and invalid settings have no warnings. Only a scope with a
  * catalog can tell whether users and groups exist. */
 void lint_setting(const struct pattern_scope *scope, const char *kind, struct bytes name,
                   const json_t *setting, json_t *warnings);

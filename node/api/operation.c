@@ -9,6 +9,7 @@
 #include "node/api/lint.h"
 #include "node/api/pattern_matches.h"
 #include "node/api/removals.h"
+#include "node/api/setting.h"
 #include "node/api/setting_patterns.h"
 #include "node/core/control/batch_pause.h"
 #include "node/core/control/control.h"
@@ -111,20 +112,16 @@ static struct run *run_create(struct exchange *exchange, const struct api_operat
 /* Does the request replace a stored setting that could lose a restriction? */
 static bool may_remove(const struct run *run)
 {
-    return run->operation->patterns != NULL && exchange_method(run->call.exchange) == HTTP_PUT_ &&
-           removals_concern(run->operation->patterns);
+    return run->operation->setting != NULL && removals_concern(run->operation->setting->kind);
 }
 
-static enum error check_removals(struct api_call *call)
+static enum error check_removals(struct api_call *call, const struct setting_handler *handler)
 {
-    const struct api_operation *operation = container_of(call, struct run, call)->operation;
-    json_t *all;
-    enum error error;
+    json_t *all = handler->list(call->txn);
+    enum error error = removals_settle(handler->kind,
+                                       setting_find(handler->kind, all, call->name, call->body),
+                                       call->body, api_query(call, "unset"), call->why);
 
-    PRE(operation->stored != NULL);
-    all = operation->stored(call->txn);
-    error = removals_settle(operation->patterns, setting_find_stored(all, call->name, call->body),
-                            call->body, api_query(call, "unset"), call->why);
     json_decref(all);
     return error;
 }
@@ -132,27 +129,27 @@ static enum error check_removals(struct api_call *call)
 static enum error check_patterns(struct api_call *call)
 {
     struct run *run = container_of(call, struct run, call);
-    const struct api_operation *operation = run->operation;
+    const struct setting_handler *handler = run->operation->setting;
+    const char *kind = handler != NULL ? handler->kind->list : run->operation->patterns;
     const struct pattern_scope scope = {.txn = call->txn};
-    enum error error = may_remove(run) ? check_removals(call) : OK;
+    enum error error = may_remove(run) ? check_removals(call, handler) : OK;
     json_t *all;
 
     if (error != OK) {
         return error;
     }
-    lint_for_dry_run(call->exchange, &scope, operation->patterns, call->name, call->body);
+    lint_for_dry_run(call->exchange, &scope, kind, call->name, call->body);
     json_decref(run->patterns);
     run->patterns = json_object();
-    error = setting_patterns_check(&scope, operation->patterns, call->body, NULL, run->patterns,
-                                   call->why);
-    if (error == OK || operation->stored == NULL) {
+    error = setting_patterns_check(&scope, kind, call->body, NULL, run->patterns, call->why);
+    if (error == OK || handler == NULL) {
         return error;
     }
     /* The list may be long, so it is only made when it can change the result. */
-    all = operation->stored(call->txn);
-    error = setting_patterns_check(&scope, operation->patterns, call->body,
-                                   setting_find_stored(all, call->name, call->body), run->patterns,
-                                   call->why);
+    all = handler->list(call->txn);
+    error = setting_patterns_check(&scope, kind, call->body,
+                                   setting_find(handler->kind, all, call->name, call->body),
+                                   run->patterns, call->why);
     json_decref(all);
     return error;
 }
@@ -528,8 +525,8 @@ static void change(struct exchange *exchange)
     if (!settings_are_as_seen(run)) {
         return;
     }
-    if (run->operation->patterns != NULL && run->call.result == NULL &&
-        !take_step(run, check_patterns)) {
+    if ((run->operation->setting != NULL || run->operation->patterns != NULL) &&
+        run->call.result == NULL && !take_step(run, check_patterns)) {
         return;
     }
     json_decref(run->call.answer);

@@ -53,7 +53,7 @@
  * exchange_is_dry_run(). With X-Settings-Seen, the first command is accepted only if no setting
  * has changed after that index.
  *
- * `caisson apply` calls the same change steps without a request (node/api/config/kinds.h). For
+ * `caisson apply` calls the same change steps without a request (node/api/setting.h). For
  * paginated lists, see node/api/list_page.h. Only routes that stream, log users in or contact
  * other servers have their own handlers (ROUTE). */
 
@@ -61,6 +61,7 @@ struct catalog_txn;
 struct command_id;
 struct command_result;
 struct policy_result;
+struct setting_handler;
 struct worker;
 
 /* The argument of every step. A step may set headers on the exchange. */
@@ -123,14 +124,13 @@ struct api_operation {
     size_t state_size;
     void (*state_release)(void *state); /* Releases what that memory owns. */
 
-    /* Set this to the kind of setting if the body is a setting. Its repository patterns
-     * (node/api/setting_patterns.h) are checked before the change, and a
-     * successful response reports what they match. A dry run also lints the setting. A PUT
-     * cannot drop a restriction by the way (node/api/removals.h). */
+    /* Set this if the body is a setting (node/api/setting.h). Its repository patterns
+     * (node/api/setting_patterns.h) are checked before the change, and a successful response
+     * reports what they match. A dry run also lints the setting. The request cannot drop a
+     * restriction by the way (node/api/removals.h). */
+    const struct setting_handler *setting;
+    /* For any other body with repository patterns: its kind in node/api/setting_patterns.h. */
     const char *patterns;
-    /* Set this if the body may repeat stored patterns, or drop a restriction. It returns all
-     * settings of that kind as a new list. */
-    json_t *(*stored)(struct catalog_txn *txn);
 
     api_step change;  /* Writes a command. */
     bool reads_first; /* Catch up before the change, because it depends on what it reads. */

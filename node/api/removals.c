@@ -5,10 +5,8 @@
 #include "store/catalog/name.h"
 
 #include <stdio.h>
-#include <string.h>
 
 struct settling {
-    const struct form_kind *form;
     struct reason update; /* The command that changes the setting, without options. */
     struct bytes unset;
     struct reason *why;
@@ -69,41 +67,23 @@ static enum error refuse(const struct settling *settling, const struct form_fiel
                 field->name, settling->update.text, option, form_api_name(field));
 }
 
-/* entry: a member of a virtual repository, or a claim of a trust rule. */
-static enum error refuse_claim(const struct settling *settling, const char *entry)
+/* Each entry of the mapping is a restriction of its own, and {} says that none is wanted. */
+static enum error check_entries(const struct settling *settling, const struct form_field *field,
+                                json_t *stored, const json_t *wanted)
 {
-    if (strcmp(settling->form->noun, "trust") == 0) {
-        return fail(
-            settling->why, ERROR_INVALID,
-            "without the claim %s, more jobs could log in: state it, or lift the restriction "
-            "on purpose with the value \"**\" or `%s --remove-claim '%s'`",
-            entry, settling->update.text, entry);
-    }
-    return fail(
-        settling->why, ERROR_INVALID,
-        "without a claim of %s, other members could serve its names: give it one, or lift "
-        "the restriction on purpose with `%s --unset claim=%s` (in the API: ?unset=claims.%s)",
-        entry, settling->update.text, entry, entry);
-}
-
-/* Each entry of "claims" is a restriction of its own, and {} says that none is wanted. */
-static enum error check_claims(const struct settling *settling, json_t *stored,
-                               const json_t *wanted)
-{
-    const json_t *claims = json_object_get(wanted, "claims");
     const char *entry;
     json_t *old;
 
-    if (json_is_object(claims) && json_object_size(claims) == 0) {
+    if (json_is_object(wanted) && json_object_size(wanted) == 0) {
         return OK;
     }
     json_object_foreach(stored, entry, old)
     {
-        char key[sizeof "claims." + NAME_MAX_SIZE];
+        char key[2 * NAME_MAX_SIZE];
 
-        snprintf(key, sizeof key, "claims.%s", entry);
-        if (!has_content(json_object_get(claims, entry)) && !is_unset(settling->unset, key)) {
-            return refuse_claim(settling, entry);
+        snprintf(key, sizeof key, "%s.%s", form_api_name(field), entry);
+        if (!has_content(json_object_get(wanted, entry)) && !is_unset(settling->unset, key)) {
+            return field->refuse_entry(settling->update.text, entry, settling->why);
         }
     }
     return OK;
@@ -123,8 +103,8 @@ static enum error settle(const struct settling *settling, const struct form_fiel
         }
         if (field->absent == FORM_ABSENT_KEPT && is_omitted(value)) {
             json_object_set(wanted, key, old);
-        } else if (field->absent == FORM_ABSENT_ALL && json_is_object(old)) {
-            error = check_claims(settling, old, wanted);
+        } else if (field->refuse_entry != NULL && json_is_object(old)) {
+            error = check_entries(settling, field, old, value);
         } else if (field->absent == FORM_ABSENT_ALL && is_taken_away(field, old, value)) {
             error = refuse(settling, field, old);
         } else if (field->type == FORM_OBJECT && (is_omitted(value) || json_is_object(value))) {
@@ -140,22 +120,19 @@ static enum error settle(const struct settling *settling, const struct form_fiel
     return error;
 }
 
-enum error removals_settle(const char *kind, const json_t *stored, json_t *wanted,
+enum error removals_settle(const struct form_kind *kind, const json_t *stored, json_t *wanted,
                            struct bytes unset, struct reason *why)
 {
-    const struct form_kind *form = form_kind_find(kind);
-    struct settling settling = {.form = form, .unset = unset, .why = why};
-    /* A cluster has one bucket, so its commands take no name. */
-    struct bytes name = strcmp(form->noun, "bucket") == 0
-                            ? BYTES_NONE
-                            : json_member_bytes(stored, form_api_name(form->fields));
+    struct settling settling = {.unset = unset, .why = why};
+    struct bytes name = kind->is_single ? BYTES_NONE
+                                        : json_member_bytes(stored, form_api_name(kind->fields));
 
-    if (form->is_verbatim || !json_is_object(wanted)) {
+    if (kind->is_verbatim || !json_is_object(wanted)) {
         return OK;
     }
-    reason_set(&settling.update, "caisson %s update%s" BYTES_FMT, form->noun,
+    reason_set(&settling.update, "caisson %s update%s" BYTES_FMT, kind->noun,
                name.size > 0 ? " " : "", BYTES_ARG(name));
-    return settle(&settling, form->fields, stored, wanted);
+    return settle(&settling, kind->fields, stored, wanted);
 }
 
 static bool has_restrictions(const struct form_field *fields)
@@ -169,9 +146,7 @@ static bool has_restrictions(const struct form_field *fields)
     return false;
 }
 
-bool removals_concern(const char *kind)
+bool removals_concern(const struct form_kind *kind)
 {
-    const struct form_kind *form = form_kind_find(kind);
-
-    return form != NULL && has_restrictions(form->fields);
+    return has_restrictions(kind->fields);
 }

@@ -11,15 +11,17 @@
  * `absent` in the tables of node/api/forms/form_kinds.c says what each field means without a value.
  */
 
+struct form_kind;
+
 /* Add to wanted the members of FORM_ABSENT_KEPT that it omits. ERROR_INVALID: it empties or omits a
  * member of FORM_ABSENT_ALL that restricts the stored setting, and unset does not name it.
- * kind: its list, "remotes". stored: NULL for a new setting. unset: names of members, separated by
- * commas; "claims.NAME" is one entry. Objects inside wanted are replaced, never changed. */
-enum error removals_settle(const char *kind, const json_t *stored, json_t *wanted,
+ * stored: NULL for a new setting. unset: names of members, separated by commas; "claims.NAME" is
+ * one entry. Objects inside wanted are replaced, never changed. */
+enum error removals_settle(const struct form_kind *kind, const json_t *stored, json_t *wanted,
                            struct bytes unset, struct reason *why);
 
-/* Does a PUT of this kind need removals_settle()? Any word is allowed. Accounts and groups do not:
- * they are too many to list for each request, and their own PUT keeps what it omits. */
-bool removals_concern(const char *kind);
+/* Does a PUT of this kind need removals_settle()? Accounts and groups do not: they are too many to
+ * list for each request, and their own PUT keeps what it omits. */
+bool removals_concern(const struct form_kind *kind);
 
 #endif

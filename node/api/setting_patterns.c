@@ -3,68 +3,29 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "node/api/forms/form_kinds.h"
 #include "store/catalog/glob_check.h"
 #include "store/catalog/name.h"
 #include "store/catalog/repositories/resolution.h"
 
 #include <string.h>
 
-enum {
-    PROTECTS = 1,
-    FOREIGN = 2, /* The names are not those of this registry's repositories. */
-    /* A pattern of other names is harmless if the same list also has the real names. */
-    MAY_BE_BACKED = 4,
-};
-
-/* A member of settings that has patterns. */
+/* A member that has patterns. */
 struct place {
-    const char *kind; /* NULL: every kind that has rights. */
+    const char *kind;
     const char *member;
-    const char *what;
-    unsigned flags;
+    struct form_patterns patterns;
 };
 
-/* A retention rule, a time for untagged images or a number of copies may be the exception from a
- * wider setting that keeps less. Grants, limits and allow lists only permit, so they fail safely.
- */
+/* Bodies that are not settings. For settings, the fields of form_kinds[] say the same. */
 static const struct place places[] = {
-    {NULL, "bindings", "grant"},
-    {NULL, "grant", "grant"},
-    {NULL, "deny", "deny rule", PROTECTS | MAY_BE_BACKED},
-    {"keys", "limits", "limit"},
-    {"holds", "repositories", "freeze", PROTECTS},
-    {"quarantines", "repositories", "quarantine", PROTECTS},
-    {"read-only", "repositories", "read-only mode", PROTECTS},
-    {"quotas", "repositories", "quota", PROTECTS},
-    {"copies", "repositories", "replication setting", PROTECTS},
-    {"untagged", "repositories", "time for untagged images", PROTECTS},
-    {"retention", "repositories", "retention rule", PROTECTS},
-    {"scanners", "repositories", "scanner", PROTECTS},
-    {"pipelines", "stages", "stage", PROTECTS},
-    {"caches", "repositories", "cache"},
-    {"exceptions", "repositories", "exception"},
-    {"webhooks", "repositories", "webhook"},
-    {"remotes", "allow", "allow list", FOREIGN},
-    {"remotes", "deny", "deny list", FOREIGN | PROTECTS},
-    {"virtuals", "claims", "claim", FOREIGN | PROTECTS},
-    {"mirrors", "repositories", "mirror", FOREIGN},
+    {"subjects", "grant", {"grant"}},
+    {"subjects", "deny", {"deny rule", FORM_PROTECTS | FORM_MAY_BE_BACKED}},
+    {"keys", "limits", {"limit"}},
+    {"holds", "repositories", {"freeze", FORM_PROTECTS}},
+    {"quarantines", "repositories", {"quarantine", FORM_PROTECTS}},
+    {"read-only", "repositories", {"read-only mode", FORM_PROTECTS}},
 };
-
-static bool is_place_of(const struct place *place, const char *kind)
-{
-    static const char *const with_rights[] = {"users",  "robots",    "trust",
-                                              "groups", "everybody", "subjects"};
-
-    if (place->kind != NULL) {
-        return strcmp(place->kind, kind) == 0;
-    }
-    for (size_t i = 0; i < sizeof with_rights / sizeof with_rights[0]; i++) {
-        if (strcmp(with_rights[i], kind) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
 
 /* --- one pattern ------------------------------------------------------------------------------ */
 
@@ -139,20 +100,20 @@ static bool is_backed(const struct walk *walk, struct bytes glob)
 /* owns_names: virtual, old and short names give way to this setting. */
 static void visit_text(const struct walk *walk, const json_t *text, bool owns_names)
 {
-    unsigned flags = walk->place->flags;
+    unsigned flags = walk->place->patterns.flags;
     struct setting_pattern pattern = {
         .glob = bytes_of(json_string_value(text), json_string_length(text)),
         .member = walk->place->member,
-        .what = walk->place->what,
-        .is_protective = (flags & PROTECTS) != 0,
-        .is_local = (flags & FOREIGN) == 0};
+        .what = walk->place->patterns.what,
+        .is_protective = (flags & FORM_PROTECTS) != 0,
+        .is_local = (flags & FORM_FOREIGN) == 0};
 
     if (pattern.glob.size == 0) {
         return;
     }
     if (glob_check_can_match(pattern.glob, &pattern.problem) == OK && pattern.is_local &&
         !owns_names && check_names(walk->scope, pattern.glob, &pattern.problem) != OK &&
-        (flags & MAY_BE_BACKED) != 0 && is_backed(walk, pattern.glob)) {
+        (flags & FORM_MAY_BE_BACKED) != 0 && is_backed(walk, pattern.glob)) {
         pattern.is_protective = false;
     }
     walk->visit(walk->data, &pattern);
@@ -181,23 +142,40 @@ static void visit_list(const struct walk *walk, const json_t *list)
     }
 }
 
+static void visit_member(struct walk walk, const struct place *place, const json_t *setting)
+{
+    json_t *value = json_object_get(setting, place->member), *list;
+    const char *key;
+
+    walk.place = place;
+    walk.list = value;
+    visit_list(&walk, value);
+    json_object_foreach(value, key, list) /* Claims are a list for each member. */
+    {
+        visit_list(&walk, list);
+    }
+}
+
 void setting_patterns_walk(const struct pattern_scope *scope, const char *kind,
                            const json_t *setting,
                            void (*visit)(void *data, const struct setting_pattern *pattern),
                            void *data)
 {
-    for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
-        json_t *value = json_object_get(setting, places[i].member), *list;
-        const struct walk walk = {scope, &places[i], value, visit, data};
-        const char *key;
+    const struct walk walk = {.scope = scope, .visit = visit, .data = data};
+    const struct form_kind *form = form_kind_find(kind);
 
-        if (value == NULL || !is_place_of(&places[i], kind)) {
-            continue;
+    for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
+        if (strcmp(places[i].kind, kind) == 0) {
+            visit_member(walk, &places[i], setting);
         }
-        visit_list(&walk, value);
-        json_object_foreach(value, key, list) /* Claims are a list for each member. */
-        {
-            visit_list(&walk, list);
+    }
+    if (form == NULL) {
+        return;
+    }
+    for (const struct form_field *field = form->fields; field->name != NULL; field++) {
+        if (field->patterns.what != NULL && form_kind_has(form, field)) {
+            visit_member(walk, &(struct place){kind, form_api_name(field), field->patterns},
+                         setting);
         }
     }
 }
@@ -263,26 +241,4 @@ enum error setting_patterns_check(const struct pattern_scope *scope, const char 
 
     setting_patterns_walk(scope, kind, setting, check_pattern, &check);
     return check.error;
-}
-
-const json_t *setting_find_stored(const json_t *list, struct bytes name, const json_t *body)
-{
-    static const char *const keys[] = {"name", "retention", "pipeline", "repositories"};
-    json_t *setting;
-    size_t i;
-
-    name = name.size > 0 ? name : json_member_bytes(body, "repositories");
-    json_array_foreach(list, i, setting)
-    {
-        struct bytes own = BYTES_NONE;
-
-        for (size_t k = 0; k < sizeof keys / sizeof keys[0] && own.size == 0; k++) {
-            own = json_member_bytes(setting, keys[k]);
-        }
-        /* A cluster has one bucket, which requests do not name. */
-        if (name.size > 0 ? bytes_equal(own, name) : json_object_get(setting, "endpoint") != NULL) {
-            return setting;
-        }
-    }
-    return NULL;
 }

@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-/* The one check for the repository patterns in settings. Routes (`patterns` in
+/* The one check for the repository patterns in settings. Routes (`setting` in
  * node/api/operation.h), files of settings, `caisson config lint` and `caisson doctor` all use it.
  *
  * A pattern can never match if no repository name has its form ("prod/"), or if it matches only
@@ -14,8 +14,9 @@
  * pattern is refused, because its author would rely on a protection that does not exist. Any other
  * setting gets a warning.
  *
- * Settings are in the API's JSON form. A kind is a list of node/api/config/kinds.h, or "holds",
- * "read-only", "subjects" or "keys". Members of the wrong type are left to the setting's parser. */
+ * Settings are in the API's JSON form. A kind is the list of a row of form_kinds[], or "holds",
+ * "quarantines", "read-only", "subjects" or "keys". Members of the wrong type are left to the
+ * setting's parser. */
 
 struct catalog_txn;
 
@@ -47,8 +48,5 @@ void setting_patterns_walk(const struct pattern_scope *scope, const char *kind,
 enum error setting_patterns_check(const struct pattern_scope *scope, const char *kind,
                                   const json_t *setting, const json_t *stored, json_t *seen,
                                   struct reason *why);
-/* Find the setting that a request replaces in the list of its kind. name: from the request's path;
- * if it is empty, the body's pattern is the name. Borrowed from the list; NULL: there is none. */
-const json_t *setting_find_stored(const json_t *list, struct bytes name, const json_t *body);
 
 #endif

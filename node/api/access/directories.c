@@ -11,6 +11,7 @@
 #include "node/api/access/subjects.h"
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
+#include "node/api/setting.h"
 #include "node/core/cluster_seal.h"
 #include "node/http/exchange.h"
 #include "store/catalog/access/providers.h"
@@ -18,11 +19,6 @@
 #include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
-
-/* Stored in the record, besides the password. */
-static const char *const settings_keys[] = {"url",         "user",       "base", "ca",
-                                            "recheck",     "offline",    "tls",  "login_attribute",
-                                            "user_filter", "group_base", NULL};
 
 /* --- GET -------------------------------------------------------------------------------------- */
 
@@ -80,7 +76,7 @@ static enum error directory_view(struct api_call *call)
     return error;
 }
 
-json_t *directories_export(struct catalog_txn *txn)
+static json_t *directories_export(struct catalog_txn *txn)
 {
     struct identity_provider provider;
     json_t *list = json_array();
@@ -158,13 +154,8 @@ static enum error check_level(struct api_call *call, const struct directory_sett
                       "%s needs a newer version on all nodes: upgrade them first", key);
 }
 
-enum error directory_put(struct api_call *call)
+static enum error directory_put(struct api_call *call)
 {
-    static const char *const texts[] = {"url",         "user",       "base",
-                                        "ca",          "recheck",    "offline",
-                                        "password",    "name",       "login_attribute",
-                                        "user_filter", "group_base", NULL};
-    static const char *const others[] = {"tls", NULL};
     bool has_tls = true;
     struct identity_provider provider = {.name = call->name, .kind = PROVIDER_DIRECTORY};
     struct directory_settings settings;
@@ -175,7 +166,7 @@ enum error directory_put(struct api_call *call)
     buffer_init(&text, PROVIDER_SETTINGS_SIZE);
     buffer_init(&secret, PROVIDER_SECRET_SIZE);
     if (error == OK) {
-        error = json_body_check_texts(call->body, "the directory", texts, others, call->why);
+        error = setting_check_texts(KIND_DIRECTORY, call->body, "the directory", call->why);
     }
     if (error == OK) {
         error = document_bool(call->body, "the directory", "tls", &has_tls, call->why);
@@ -192,9 +183,10 @@ enum error directory_put(struct api_call *call)
     if (error == OK) {
         error = seal_password(call, settings.user[0] != '\0', &secret);
     }
-    for (size_t i = 0; settings_keys[i] != NULL; i++) {
-        json_object_set(kept, settings_keys[i], json_object_get(call->body, settings_keys[i]));
-    }
+    /* The record has the name and the password apart from its settings. */
+    json_object_update(kept, error == OK ? call->body : NULL);
+    json_object_del(kept, "name");
+    json_object_del(kept, "password");
     directory_settings_normalize(kept);
     json_write(&text, kept);
     json_decref(kept);
@@ -214,7 +206,7 @@ enum error directory_put(struct api_call *call)
     return error;
 }
 
-enum error directory_delete(struct api_call *call)
+static enum error directory_delete(struct api_call *call)
 {
     struct identity_provider provider;
     enum error error = find(call->txn, call->name, &provider, call->why);
@@ -225,14 +217,17 @@ enum error directory_delete(struct api_call *call)
     return error;
 }
 
+const struct setting_handler directory_handler = {&form_kinds[KIND_DIRECTORY], directories_export,
+                                                  directory_put, directory_delete};
+
 const struct route routes_directories[] = {
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/directories", ACCESS_ADMIN,
               .view = directories_view),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/directories/{directory}", ACCESS_ADMIN,
               .view = directory_view),
     API_ROUTE(HTTP_PUT_, "/api/v1/directories/{directory}", ACCESS_ADMIN, .body = API_BODY_JSON,
-              .patterns = "directories", .stored = directories_export, .change = directory_put,
-              .reads_first = true, .waits_for_all = true, .view = directory_view),
+              .setting = &directory_handler, .change = directory_put, .reads_first = true,
+              .waits_for_all = true, .view = directory_view),
     API_ROUTE(HTTP_DELETE_, "/api/v1/directories/{directory}", ACCESS_ADMIN,
               .change = directory_delete, .reads_first = true, .waits_for_all = true),
     ROUTE(HTTP_POST_, "/api/v1/directories/{directory}/test", ACCESS_ADMIN, directory_trial_start),

@@ -13,6 +13,7 @@
 #include "node/api/access/subjects.h"
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
+#include "node/api/setting.h"
 #include "store/catalog/access/account_name.h"
 #include "store/catalog/access/groups.h"
 #include "store/catalog/access/rights.h"
@@ -81,7 +82,7 @@ static enum error group_view(struct api_call *call)
     return call->answer != NULL ? OK : fail(call->why, ERROR_NOT_FOUND, no_group);
 }
 
-json_t *groups_export(struct catalog_txn *txn)
+static json_t *groups_export(struct catalog_txn *txn)
 {
     json_t *list = json_array();
 
@@ -281,11 +282,8 @@ static enum error check_removals(struct api_call *call, struct bytes members, st
                   "bindings", grants_json(grants, 0), "deny", grants_json(grants, GRANT_DENIES)));
 }
 
-enum error group_put(struct api_call *call)
+static enum error group_put(struct api_call *call)
 {
-    static const char *const allowed[] = {"members", "bindings", "deny", "outside", "name", NULL};
-    /* A file states what is, not what changes. */
-    static const char *const in_requests[] = {"add_members", "remove_members", NULL};
     struct group_record old = {.grants = NO_GRANTS, .members = BYTES_LITERAL("\x90")};
     struct group_record group = {.name = call->name};
     const json_t *external = json_object_get(call->body, "outside");
@@ -297,10 +295,7 @@ enum error group_put(struct api_call *call)
     buffer_init(&packed_members, GROUP_MEMBERS_SIZE);
     buffer_init(&grants, GRANTS_SIZE_MAX);
     group.revision = catalog_group(call->txn, group.name, &old) == OK ? old.revision : USER_NEW;
-    if (error == OK) {
-        error = document_check_members(call->body, "the group", allowed,
-                                       call->exchange != NULL ? in_requests : NULL, call->why);
-    }
+    error = error != OK ? error : setting_check_call(KIND_GROUP, call, "the group");
     if (error == OK) {
         error = json_body_check_name(call->body, "the group", group.name, call->why);
     }
@@ -330,7 +325,7 @@ enum error group_put(struct api_call *call)
     return error;
 }
 
-enum error group_delete(struct api_call *call)
+static enum error group_delete(struct api_call *call)
 {
     struct bytes name = call->name;
     struct group_record group;
@@ -347,12 +342,15 @@ enum error group_delete(struct api_call *call)
     return error;
 }
 
+const struct setting_handler group_handler = {&form_kinds[KIND_GROUP], groups_export, group_put,
+                                              group_delete};
+
 const struct route routes_groups[] = {
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/groups", ACCESS_ADMIN, .view = groups_view,
               .is_long = true),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/groups/{group}", ACCESS_ADMIN, .view = group_view),
     API_ROUTE(HTTP_PUT_, "/api/v1/groups/{group}", ACCESS_ADMIN, .body = API_BODY_JSON,
-              .patterns = "groups", .stored = groups_export, .change = group_put, .retries = true,
+              .setting = &group_handler, .change = group_put, .retries = true,
               .waits_for_all = true, .view = group_view),
     API_ROUTE(HTTP_DELETE_, "/api/v1/groups/{group}", ACCESS_ADMIN, .change = group_delete,
               .reads_first = true, .waits_for_all = true),

@@ -16,6 +16,7 @@
 #include "node/api/access/subjects.h"
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
+#include "node/api/setting.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
 #include "node/http/response.h"
@@ -128,7 +129,7 @@ static enum error issuers_view(struct api_call *call)
 }
 
 /* Settings are stored in the form of a PUT, except for fixed keys. */
-json_t *issuers_export(struct catalog_txn *txn)
+static json_t *issuers_export(struct catalog_txn *txn)
 {
     struct identity_provider provider;
     json_t *list = json_array();
@@ -275,34 +276,17 @@ static bool is_authority(const struct identity_provider *provider)
 static enum error take_settings(const json_t *body, struct bytes name, struct buffer *out,
                                 struct reason *why)
 {
-    static const char *const texts[] = {"name",
-                                        "url",
-                                        "preset",
-                                        "client_id",
-                                        "client_secret",
-                                        "audience",
-                                        "ca",
-                                        "device_client_id",
-                                        "device_client_secret",
-                                        "client_auth",
-                                        "name_claim",
-                                        "recheck",
-                                        "lapse",
-                                        "groups_claim",
-                                        NULL};
-    static const char *const others[] = {"jwks", "certificate_ca",
-                                         NULL}; /* certificate_ca: to detect misspellings. */
     enum error error;
 
     if (json_object_get(body, "certificate_ca") != NULL) {
         return certificate_issuer_settings(body, out, why);
     }
-    error = json_body_check_texts(body, "the issuer", texts, others, why);
+    error = setting_check_texts(KIND_ISSUER, body, "the issuer", why);
     error = error != OK ? error : refresh_settings_check(body, why);
     return error != OK ? error : issuer_settings(body, name, out, why);
 }
 
-enum error issuer_put(struct api_call *call)
+static enum error issuer_put(struct api_call *call)
 {
     struct identity_provider old, provider = {.kind = PROVIDER_ISSUER, .name = call->name};
     struct buffer settings, secret, keys;
@@ -377,17 +361,20 @@ static void fetch_and_answer(struct api_call *call)
 
 /* --- DELETE ----------------------------------------------------------------------------------- */
 
-enum error issuer_delete(struct api_call *call)
+static enum error issuer_delete(struct api_call *call)
 {
     command_provider_delete(call->command, call->id, call->actor, call->name);
     return OK;
 }
 
+const struct setting_handler issuer_handler = {&form_kinds[KIND_ISSUER], issuers_export, issuer_put,
+                                               issuer_delete};
+
 const struct route routes_issuers[] = {
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/issuers", ACCESS_ADMIN, .view = issuers_view),
     API_ROUTE(HTTP_PUT_, "/api/v1/issuers/{issuer}", ACCESS_ADMIN, .check = subject_check_name,
-              .body = API_BODY_JSON, .state_size = sizeof(struct keys_wait), .patterns = "issuers",
-              .stored = issuers_export, .change = issuer_put, .waits_for_all = true,
+              .body = API_BODY_JSON, .state_size = sizeof(struct keys_wait),
+              .setting = &issuer_handler, .change = issuer_put, .waits_for_all = true,
               .then = fetch_and_answer),
     API_ROUTE(HTTP_DELETE_, "/api/v1/issuers/{issuer}", ACCESS_ADMIN, .change = issuer_delete,
               .waits_for_all = true),

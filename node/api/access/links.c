@@ -5,6 +5,7 @@
 #include "base/text/document.h"
 #include "node/api/access/users.h"
 #include "node/api/operation.h"
+#include "node/api/setting.h"
 #include "node/http/exchange.h"
 #include "store/catalog/access/external_identities.h"
 #include "store/catalog/access/robots.h"
@@ -30,7 +31,7 @@ static bool read_name(struct bytes name, struct bytes *provider, struct bytes *u
     return true;
 }
 
-json_t *links_export(struct catalog_txn *txn)
+static json_t *links_export(struct catalog_txn *txn)
 {
     struct external_identity person;
     json_t *list = json_array();
@@ -46,7 +47,7 @@ json_t *links_export(struct catalog_txn *txn)
     return list;
 }
 
-json_t *link_find(struct catalog_txn *txn, struct bytes name)
+static json_t *link_find(struct catalog_txn *txn, struct bytes name)
 {
     struct external_identity person;
     struct bytes provider, user;
@@ -57,12 +58,10 @@ json_t *link_find(struct catalog_txn *txn, struct bytes name)
                : NULL;
 }
 
-enum error link_put(struct api_call *call)
+static enum error link_put(struct api_call *call)
 {
-    static const char *const in_requests[] = {"id", NULL}, *const in_files[] = {"link", NULL};
     struct bytes user = call->name, provider = BYTES_NONE, id = BYTES_NONE;
-    enum error error =
-        api_check_members(call, "the link", call->exchange != NULL ? in_requests : in_files);
+    enum error error = setting_check_call(KIND_LINK, call, "the link");
 
     error = error != OK ? error : document_text(call->body, "the link", "id", &id, call->why);
     if (error != OK) {
@@ -87,6 +86,9 @@ static enum error link_delete(struct api_call *call)
                             exchange_parameter(call->exchange, "source"));
     return OK;
 }
+
+const struct setting_handler link_handler = {&form_kinds[KIND_LINK], links_export, link_put,
+                                             .hidden = link_find};
 
 const struct route routes_links[] = {
     API_ROUTE(HTTP_PUT_, "/api/v1/users/{user}/sources/{source}", ACCESS_ADMIN,

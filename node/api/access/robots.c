@@ -15,6 +15,7 @@
 #include "node/api/access/users.h"
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
+#include "node/api/setting.h"
 #include "node/core/log_time.h"
 #include "node/http/response.h"
 #include "store/catalog/access/account_name.h"
@@ -81,7 +82,7 @@ static enum error robot_view(struct api_call *call)
     return call->answer != NULL ? OK : fail(call->why, ERROR_NOT_FOUND, "there is no such robot");
 }
 
-json_t *robots_export(struct catalog_txn *txn)
+static json_t *robots_export(struct catalog_txn *txn)
 {
     return account_list(txn, true);
 }
@@ -128,12 +129,9 @@ static enum error take_span(const json_t *body, const char *place, const char *k
 static enum error read_robot(struct api_call *call, struct bytes *person, uint64_t *life_ms,
                              struct buffer *bindings)
 {
-    static const char *const in_requests[] = {"name", "person", "bindings", "expires", NULL};
-    static const char *const in_files[] = {"name", "bindings", "deny", "person", NULL};
     static const char place[] = "the robot";
     const json_t *body = call->body;
-    enum error error =
-        api_check_members(call, place, call->exchange != NULL ? in_requests : in_files);
+    enum error error = setting_check_call(KIND_ROBOT, call, place);
 
     error = error != OK ? error : json_body_check_name(body, place, call->name, call->why);
     error = error != OK ? error : document_text(body, place, "person", person, call->why);
@@ -169,7 +167,7 @@ static enum error robot_create(struct api_call *call, struct new_key *key)
     return error;
 }
 
-enum error robot_put(struct api_call *call)
+static enum error robot_put(struct api_call *call)
 {
     struct user_record old;
     struct new_key unused;
@@ -212,19 +210,23 @@ static enum error robot_rotate(struct api_call *call)
     return error;
 }
 
-enum error robot_delete(struct api_call *call)
+static enum error robot_delete(struct api_call *call)
 {
     command_robot_delete(call->command, call->id, call->actor, call->name);
     return OK;
 }
+
+const struct setting_handler robot_handler = {&form_kinds[KIND_ROBOT], robots_export, robot_put,
+                                              robot_delete};
 
 const struct route routes_robots[] = {
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/robots", ACCESS_ADMIN, .view = robots_view,
               .is_long = true),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/robots/{robot}", ACCESS_ADMIN, .view = robot_view),
     API_ROUTE(HTTP_PUT_, "/api/v1/robots/{robot}", ACCESS_ADMIN, .check = subject_check_name,
-              .body = API_BODY_JSON, .state_size = sizeof(struct new_key), .patterns = "robots",
-              .change = robot_put, .waits_for_all = true, .view = new_key_view, .status = 201),
+              .body = API_BODY_JSON, .state_size = sizeof(struct new_key),
+              .setting = &robot_handler, .change = robot_put, .waits_for_all = true,
+              .view = new_key_view, .status = 201),
     API_ROUTE(HTTP_DELETE_, "/api/v1/robots/{robot}", ACCESS_ADMIN, .change = robot_delete),
     API_ROUTE(HTTP_POST_, "/api/v1/robots/{robot}/keys", ACCESS_ADMIN, .check = subject_check_name,
               .body = API_BODY_OPTIONAL, .state_size = sizeof(struct new_key), .patterns = "robots",

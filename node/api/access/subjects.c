@@ -6,6 +6,7 @@
 #include "base/text/document.h"
 #include "node/access/bindings.h"
 #include "node/api/operation.h"
+#include "node/api/setting.h"
 #include "node/core/log_time.h"
 #include "promotion/views/shortfalls.h"
 #include "store/catalog/access/account_name.h"
@@ -353,7 +354,7 @@ static enum error subject_post(struct api_call *call)
 
 /* --- everybody -------------------------------------------------------------------------------- */
 
-json_t *everybody_export(struct catalog_txn *txn)
+static json_t *everybody_export(struct catalog_txn *txn)
 {
     struct subject subject;
     json_t *object;
@@ -365,12 +366,11 @@ json_t *everybody_export(struct catalog_txn *txn)
     return json_pack("[o]", object);
 }
 
-enum error everybody_put(struct api_call *call)
+static enum error everybody_put(struct api_call *call)
 {
-    static const char *const allowed[] = {"name", "bindings", "deny", NULL};
     struct subject subject;
     struct buffer grants;
-    enum error error = api_check_members(call, "the permissions of everybody", allowed);
+    enum error error = setting_check_call(KIND_EVERYBODY, call, "the permissions of everybody");
 
     if (error != OK) {
         return error;
@@ -389,6 +389,9 @@ enum error everybody_put(struct api_call *call)
     buffer_release(&grants);
     return error;
 }
+
+const struct setting_handler everybody_handler = {&form_kinds[KIND_EVERYBODY], everybody_export,
+                                                  everybody_put};
 
 const struct route routes_subjects[] = {
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/access/own", ACCESS_LOGIN, .view = own_view),

@@ -40,10 +40,7 @@ json_t *subject_groups_json(struct catalog_txn *txn, struct bytes subject);
 /* Does the subject have a password in this registry, which can be changed here? */
 bool subject_has_password(struct catalog_txn *txn, struct bytes text);
 
-/* --- the rights of "anonymous" in files (node/api/config/kinds.h) ----------------------------- */
-
-/* A list of one object, which the caller owns. */
-json_t *everybody_export(struct catalog_txn *txn);
-enum error everybody_put(struct api_call *call);
+/* The rights of "anonymous", as a list of one object. */
+extern const struct setting_handler everybody_handler;
 
 #endif

@@ -14,6 +14,7 @@
 #include "node/api/access/subjects.h"
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
+#include "node/api/setting.h"
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
 #include "node/http/exchange.h"
@@ -43,7 +44,7 @@ static json_t *life_json(uint64_t ms)
                           : json_sprintf("%llums", (unsigned long long)ms);
 }
 
-json_t *trust_rules_export(struct catalog_txn *txn)
+static json_t *trust_rules_export(struct catalog_txn *txn)
 {
     json_t *list = json_array();
     struct trust_rule rule;
@@ -143,10 +144,8 @@ static enum error check_texts(const json_t *claims, const char *place, struct re
 static enum error take_rule(const json_t *body, struct trust_rule *rule, struct user_record *user,
                             struct reason *why)
 {
-    static const char *const allowed[] = {"name",    "issuer",       "claims", "bindings", "person",
-                                          "expires", "person_claim", "deny",   NULL};
     static const char place[] = "the trust rule";
-    enum error error = document_check_members(body, place, allowed, NULL, why);
+    enum error error = setting_check_members(KIND_TRUST, body, place, why);
 
     error = error != OK ? error : check_texts(json_object_get(body, "claims"), place, why);
     error = error != OK ? error : json_body_check_name(body, place, rule->name, why);
@@ -165,7 +164,7 @@ static enum error take_rule(const json_t *body, struct trust_rule *rule, struct 
     return error;
 }
 
-enum error trust_put(struct api_call *call)
+static enum error trust_put(struct api_call *call)
 {
     struct trust_rule rule = {.name = call->name, .life_ms = LIFE_DEFAULT_MS};
     json_t *claims = required_claims(call->body);
@@ -196,7 +195,7 @@ enum error trust_put(struct api_call *call)
     return error;
 }
 
-enum error trust_delete(struct api_call *call)
+static enum error trust_delete(struct api_call *call)
 {
     command_trust_delete(call->command, call->id, call->actor, call->name);
     return OK;
@@ -334,13 +333,16 @@ static void post_trial(struct exchange *exchange)
     exchange_read_body(exchange, API_BODY_MAX, trial_body);
 }
 
+const struct setting_handler trust_handler = {&form_kinds[KIND_TRUST], trust_rules_export,
+                                              trust_put, trust_delete};
+
 const struct route routes_trust[] = {
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/trust", ACCESS_ADMIN, .view = trust_view,
               .is_long = true),
     ROUTE(HTTP_POST_, "/api/v1/trust", ACCESS_ADMIN, post_trial),
     API_ROUTE(HTTP_PUT_, "/api/v1/trust/{rule}", ACCESS_ADMIN, .body = API_BODY_JSON,
-              .patterns = "trust", .stored = trust_rules_export, .change = trust_put,
-              .reads_first = true, .waits_for_all = true),
+              .setting = &trust_handler, .change = trust_put, .reads_first = true,
+              .waits_for_all = true),
     API_ROUTE(HTTP_DELETE_, "/api/v1/trust/{rule}", ACCESS_ADMIN, .change = trust_delete,
               .waits_for_all = true),
     {},

@@ -1,10 +1,7 @@
 #ifndef NODE_API_ACCESS_TRUST_H
 #define NODE_API_ACCESS_TRUST_H
 
-#include "base/error.h"
 #include "node/core/route.h"
-
-#include <jansson.h>
 
 /* Trust rules (store/catalog/access/trust.h), and keys for jobs. Tables end with a row of zeros.
  *
@@ -20,15 +17,6 @@
  *                                   {"username", "password", "expires"} */
 extern const struct route routes_trust[];
 extern const struct route routes_job_keys[]; /* node/api/access/job_keys.c. */
-
-/* --- for settings in files (node/api/config/kinds.h) ------------------------------------------ */
-
-struct api_call;
-struct catalog_txn;
-
-/* All rules as GET shows them. The caller owns the list. */
-json_t *trust_rules_export(struct catalog_txn *txn);
-enum error trust_put(struct api_call *call);
-enum error trust_delete(struct api_call *call);
+extern const struct setting_handler trust_handler;
 
 #endif

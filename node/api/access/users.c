@@ -14,6 +14,7 @@
 #include "node/api/access/subjects.h"
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
+#include "node/api/setting.h"
 #include "node/http/caller.h"
 #include "node/http/exchange.h"
 #include "store/catalog/access/account_name.h"
@@ -99,12 +100,12 @@ json_t *account_list(struct catalog_txn *txn, bool wants_robots)
     return list;
 }
 
-json_t *users_export(struct catalog_txn *txn)
+static json_t *users_export(struct catalog_txn *txn)
 {
     return account_list(txn, false);
 }
 
-json_t *user_find(struct catalog_txn *txn, struct bytes name)
+static json_t *user_find(struct catalog_txn *txn, struct bytes name)
 {
     struct user_record user;
 
@@ -116,20 +117,6 @@ json_t *user_find(struct catalog_txn *txn, struct bytes name)
 /* --- writing ---------------------------------------------------------------------------------- */
 
 /* The body may contain the name that GET shows, but cannot rename the user. */
-static enum error check_members(struct api_call *call, const char *place,
-                                const char *const *allowed, bool may_have_name)
-{
-    static const char *const name[] = {"name", NULL};
-    enum error error = account_name_check(call->name, call->why);
-
-    may_have_name = may_have_name && json_object_get(call->body, "name") != NULL;
-    if (error == OK) {
-        error = document_check_members(call->body, place, allowed, may_have_name ? name : NULL,
-                                       call->why);
-    }
-    return error != OK ? error : json_body_check_name(call->body, place, call->name, call->why);
-}
-
 /* A user is stored with its grants before its refusals, and so the audit trail lists them. */
 static void write_user(struct api_call *call, struct user_record user)
 {
@@ -247,11 +234,14 @@ static enum error password_check(struct api_call *call)
 
 static enum error password_put(struct api_call *call)
 {
-    static const char *const allowed[] = {"password", NULL};
+    static const char *const allowed[] = {"password", "name", NULL};
     struct bytes password = BYTES_NONE, old_hash;
     struct user_record user;
-    enum error error = check_members(call, "the user", allowed, true);
+    enum error error = account_name_check(call->name, call->why);
 
+    error = error != OK ? error : api_check_members(call, "the user", allowed);
+    error = error != OK ? error
+                        : json_body_check_name(call->body, "the user", call->name, call->why);
     error = error != OK ? error : read_password(call, &password);
     if (error != OK) {
         return error;
@@ -334,15 +324,16 @@ static bool is_unchanged(const struct user_record *old, struct user_record user)
 
 enum error account_put(struct api_call *call, bool is_robot)
 {
-    static const char *const in_requests[] = {"password", "bindings", "deny", "person", NULL};
-    static const char *const in_files[] = {"name", "bindings", "deny", "person", NULL};
+    const char *place = is_robot ? "the robot" : "the user";
     bool is_file = call->exchange == NULL, is_new;
     struct bytes password = BYTES_NONE;
     struct user_record old, user;
     struct buffer bindings;
-    enum error error = check_members(call, is_robot ? "the robot" : "the user",
-                                     is_file ? in_files : in_requests, !is_file);
+    enum error error = account_name_check(call->name, call->why);
 
+    error = error != OK ? error
+                        : setting_check_call(is_robot ? KIND_ROBOT : KIND_USER, call, place);
+    error = error != OK ? error : json_body_check_name(call->body, place, call->name, call->why);
     if (error == OK && json_object_get(call->body, "password") != NULL) {
         error = read_password(call, &password);
     }
@@ -377,7 +368,7 @@ enum error account_put(struct api_call *call, bool is_robot)
     return error;
 }
 
-enum error user_put(struct api_call *call)
+static enum error user_put(struct api_call *call)
 {
     return account_put(call, false);
 }
@@ -417,7 +408,7 @@ static enum error user_import(struct api_call *call)
 
 /* --- DELETE ----------------------------------------------------------------------------------- */
 
-enum error user_delete(struct api_call *call)
+static enum error user_delete(struct api_call *call)
 {
     if (bytes_equal(call->name, call->actor)) {
         return fail(call->why, ERROR_CONFLICT, "%s",
@@ -430,13 +421,16 @@ enum error user_delete(struct api_call *call)
     return OK;
 }
 
+const struct setting_handler user_handler = {&form_kinds[KIND_USER], users_export, user_put,
+                                             user_delete, .hidden = user_find};
+
 const struct route routes_users[] = {
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/users", ACCESS_ADMIN, .view = users_view,
               .is_long = true),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/users/{user}", ACCESS_ADMIN, .view = user_view),
     API_ROUTE(HTTP_PUT_, "/api/v1/users/{user}", ACCESS_ADMIN, .body = API_BODY_JSON,
-              .state_size = sizeof(struct hashing), .patterns = "users", .stored = users_export,
-              .change = user_put, .retries = true, .waits_for_all = true),
+              .state_size = sizeof(struct hashing), .setting = &user_handler, .change = user_put,
+              .retries = true, .waits_for_all = true),
     API_ROUTE(HTTP_DELETE_, "/api/v1/users/{user}", ACCESS_ADMIN, .change = user_delete,
               .waits_for_all = true, .conflict_status = 412),
     API_ROUTE(HTTP_PUT_, "/api/v1/users/{user}/password", ACCESS_LOGIN, .check = password_check,

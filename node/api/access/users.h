@@ -1,7 +1,6 @@
 #ifndef NODE_API_ACCESS_USERS_H
 #define NODE_API_ACCESS_USERS_H
 
-#include "base/bytes.h"
 #include "base/error.h"
 #include "node/core/route.h"
 
@@ -20,21 +19,13 @@
  *   DELETE /api/v1/users/{user}                 204 */
 extern const struct route routes_users[];
 
-/* --- for settings in files (node/api/config/kinds.h) ------------------------------------------ */
-
-struct api_call;
-struct catalog_txn;
-
-/* Files have no passwords: a new user gets one by `caisson user update`. The caller owns the lists
- * and objects. */
-json_t *users_export(struct catalog_txn *txn);
-/* Also finds users that are not listed. NULL: there is none. */
-json_t *user_find(struct catalog_txn *txn, struct bytes name);
-enum error user_put(struct api_call *call);
-enum error user_delete(struct api_call *call);
+/* Files have no passwords: a new user gets one by `caisson user update`. */
+extern const struct setting_handler user_handler;
 
 /* --- for robots and links: the account of a robot is a user's --------------------------------- */
 
+struct api_call;
+struct catalog_txn;
 struct user_record;
 
 /* Is the account a setting? Not if it belongs to a trust rule, or to somebody from a directory or

@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "node/api/bucket/settings.h"
 #include "node/api/operation.h"
+#include "node/api/setting.h"
 #include "node/bucket/bucket.h"
 #include "node/bucket/record_copy.h"
 #include "node/bucket/trial.h"
@@ -64,7 +65,7 @@ static enum error bucket_show(struct api_call *call)
     return OK;
 }
 
-json_t *buckets_export(struct catalog_txn *txn)
+static json_t *buckets_export(struct catalog_txn *txn)
 {
     struct bucket_record record;
 
@@ -88,7 +89,7 @@ static bool is_elsewhere(struct catalog_txn *txn, const struct bucket_record *wa
     return !catalog_bucket(txn, &current) || !bucket_is_same_place(&current, wanted);
 }
 
-enum error bucket_put(struct api_call *call)
+static enum error bucket_put(struct api_call *call)
 {
     struct bucket_settings settings;
     enum error error = bucket_settings_read(call->body, &settings, call->why);
@@ -181,11 +182,8 @@ static void release_body(void *body)
 /* The driver takes the body over. */
 static void put_continue(struct exchange *exchange)
 {
-    static const struct api_operation put = {.reads_first = true,
-                                             .patterns = "buckets",
-                                             .stored = buckets_export,
-                                             .change = bucket_put,
-                                             .view = bucket_show};
+    static const struct api_operation put = {
+        .reads_first = true, .setting = &bucket_handler, .change = bucket_put, .view = bucket_show};
 
     api_continue(exchange, &put, exchange_data(exchange), NULL);
 }
@@ -237,6 +235,9 @@ static void put_bucket(struct exchange *exchange)
 {
     exchange_read_body(exchange, API_BODY_MAX, put_body_cb);
 }
+
+const struct setting_handler bucket_handler = {&form_kinds[KIND_BUCKET], buckets_export,
+                                               bucket_put};
 
 const struct route routes_bucket[] = {
     API_ROUTE(HTTP_GET_, PATH, ACCESS_ADMIN, .view = bucket_show),

@@ -8,7 +8,6 @@
 
 /* The routes of /api/v1/bucket, for administrators. */
 
-struct api_call;
 struct catalog_txn;
 struct worker;
 
@@ -16,11 +15,9 @@ extern const struct route routes_bucket[];      /* GET, PUT and DELETE. */
 extern const struct route routes_bucket_test[]; /* POST /test, of one node. */
 extern const struct route routes_bucket_runs[]; /* /verify, /prune and /take-over, at the leader. */
 
-/* For files of settings (node/api/config/kinds.h). */
-json_t *buckets_export(struct catalog_txn *txn);
-enum error bucket_put(struct api_call *call);
+extern const struct setting_handler bucket_handler;
 
-/* Are the settings in body valid, and for a new place that must be claimed before bucket_put()? */
+/* Are the settings in body valid, and for a new place that must be claimed before it is stored? */
 bool bucket_needs_claim(struct catalog_txn *txn, json_t *body);
 /* Read the owner.json of such a place, and write it if there is none. body is only read during the
  * call. cb always comes, from the loop. ERROR_CONFLICT: the prefix belongs to another cluster.

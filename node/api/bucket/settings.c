@@ -4,6 +4,7 @@
 #include "base/json.h"
 #include "base/text/document.h"
 #include "base/text/duration.h"
+#include "node/api/setting.h"
 #include "node/core/network.h"
 #include "store/catalog/events/webhooks.h"
 
@@ -157,24 +158,9 @@ static enum error take_values(const json_t *object, struct bucket_record *record
 enum error bucket_settings_read(const json_t *object, struct bucket_settings *out,
                                 struct reason *why)
 {
-    static const char *const allowed[] = {"url",
-                                          "endpoint",
-                                          "region",
-                                          "path_style",
-                                          "storage_class",
-                                          "keep_deleted",
-                                          "read_only",
-                                          "redirect_networks",
-                                          "public_endpoint",
-                                          "adopt_prefix",
-                                          "delete_adopted",
-                                          "encryption",
-                                          "kms_key",
-                                          NULL};
-    static const char *const ignored[] = {"state", "force", NULL};
     struct bucket_record *record = &out->record;
     struct bytes url = BYTES_LITERAL("");
-    enum error error = document_check_members(object, PLACE, allowed, ignored, why);
+    enum error error = setting_check_members(KIND_BUCKET, object, PLACE, why);
 
     out->is_forced = false;
     *record =

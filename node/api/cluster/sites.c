@@ -8,6 +8,7 @@
 #include "node/api/cluster/lost_changes.h"
 #include "node/api/cluster/site_view.h"
 #include "node/api/operation.h"
+#include "node/api/setting.h"
 #include "node/http/dry_run.h"
 #include "store/catalog/content/settings.h"
 #include "store/catalog/member_labels.h"
@@ -70,7 +71,7 @@ static json_t *settings_json(const struct site_record *site)
 }
 
 /* Two sites are both listed, by name, so that the list does not depend on their roles. */
-json_t *sites_export(struct catalog_txn *txn)
+static json_t *sites_export(struct catalog_txn *txn)
 {
     struct site_record active, standby;
 
@@ -83,7 +84,7 @@ json_t *sites_export(struct catalog_txn *txn)
                : json_pack("[o, o]", settings_json(&standby), settings_json(&active));
 }
 
-json_t *site_find_active(struct catalog_txn *txn, struct bytes name)
+static json_t *site_find_active(struct catalog_txn *txn, struct bytes name)
 {
     struct site_record site;
 
@@ -91,14 +92,13 @@ json_t *site_find_active(struct catalog_txn *txn, struct bytes name)
     return bytes_equal(site.name, name) ? settings_json(&site) : NULL;
 }
 
-enum error site_put(struct api_call *call)
+static enum error site_put(struct api_call *call)
 {
-    static const char *const allowed[] = {"name", "copies", "stale_for", NULL};
     struct site_record site = {.name = call->name};
     enum error error = site_name_check(call->name, call->why);
     uint64_t copies = 0;
 
-    error = error != OK ? error : api_check_members(call, PLACE, allowed);
+    error = error != OK ? error : setting_check_call(KIND_SITE, call, PLACE);
     error = error != OK
                 ? error
                 : document_number(call->body, PLACE, "copies", 1, COPIES_MAX, &copies, call->why);
@@ -123,7 +123,7 @@ static enum error site_delete(struct api_call *call)
 }
 
 /* Nodes are no settings, so a site that has some stays, and only loses its settings. */
-enum error site_remove(struct api_call *call)
+static enum error site_remove(struct api_call *call)
 {
     struct placement placement;
     struct site_record site;
@@ -254,6 +254,9 @@ static enum error site_switch_over(struct api_call *call)
     }
     return error;
 }
+
+const struct setting_handler site_handler = {&form_kinds[KIND_SITE], sites_export, site_put,
+                                             site_remove, .hidden = site_find_active};
 
 const struct route routes_sites[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/sites", ACCESS_STATUS, .is_local = true, .view = site_list),

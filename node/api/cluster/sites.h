@@ -1,11 +1,7 @@
 #ifndef NODE_API_CLUSTER_SITES_H
 #define NODE_API_CLUSTER_SITES_H
 
-#include "base/bytes.h"
-#include "base/error.h"
 #include "node/core/route.h"
-
-#include <jansson.h>
 
 /* /api/v1/sites (store/catalog/sites.h). Reads show this node's view, and work without a quorum.
  *
@@ -17,13 +13,7 @@
  *                                             site is not ready */
 extern const struct route routes_sites[];
 
-struct api_call;
-struct catalog_txn;
-
-/* For files of settings (node/api/config/kinds.h). A file never changes the roles of sites. */
-json_t *sites_export(struct catalog_txn *txn);
-json_t *site_find_active(struct catalog_txn *txn, struct bytes name);
-enum error site_put(struct api_call *call);
-enum error site_remove(struct api_call *call);
+/* A file never changes the roles of sites. */
+extern const struct setting_handler site_handler;
 
 #endif

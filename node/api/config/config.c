@@ -55,16 +55,15 @@ static json_t *yaml_of(const json_t *documents)
 /* One kind, with all that an editor needs. */
 static enum error show_kind(struct api_call *call, struct bytes noun)
 {
-    for (size_t i = 0; i < setting_kinds_n; i++) {
-        const struct form_kind *form = form_kind_find(setting_kinds[i].name);
+    for (size_t i = 0; i < KINDS; i++) {
+        const struct form_kind *form = &form_kinds[i];
         json_t *settings, *documents;
 
         /* No plain form fits pipelines, or a kind that has several lists. */
-        if (form == NULL || form->is_verbatim || form->part != NULL ||
-            !bytes_equal_string(noun, form->noun)) {
+        if (form->is_verbatim || form->part != NULL || !bytes_equal_string(noun, form->noun)) {
             continue;
         }
-        settings = json_pack("{s:o}", form->list, setting_kinds[i].list(call->txn));
+        settings = json_pack("{s:o}", form->list, setting_handlers[i]->list(call->txn));
         documents = documents_of(settings, form->noun, NULL);
         call->answer = json_pack("{s:I, s:o, s:{s:s, s:s, s:o}, s:o, s:o}", "revision",
                                  (json_int_t)catalog_settings_index(call->txn), "settings",
@@ -148,8 +147,8 @@ static void note_results(struct config_plan *plan, struct bytes body)
                                                              ? bytes_of_string(waiting.pipeline)
                                                              : step->name);
             }
-            step->is_ending = step->action == CONFIG_REMOVE && step->kind->has_more != NULL &&
-                              step->kind->has_more(&result);
+            step->is_ending = step->action == CONFIG_REMOVE && step->handler->has_more != NULL &&
+                              step->handler->has_more(&result);
         }
     }
     free(bodies);
@@ -214,7 +213,7 @@ static enum error check_bucket(struct api_call *call)
         const struct config_step *step = &applying->plan.steps[i];
         struct reason what;
 
-        if (step->kind->put != bucket_put || step->after == NULL ||
+        if (step->handler != &bucket_handler || step->after == NULL ||
             exchange_is_dry_run(call->exchange) || !bucket_needs_claim(call->txn, step->after)) {
             continue;
         }
@@ -239,7 +238,7 @@ static void note_exceptions(const struct api_call *call, const json_t *settings,
     for (size_t i = 0; i < plan->n; i++) {
         const struct config_step *step = &plan->steps[i];
 
-        if (step->kind->put != exception_put || step->after == NULL) {
+        if (step->handler != &exception_handler || step->after == NULL) {
             continue;
         }
         if (gated == NULL) {
@@ -299,7 +298,7 @@ static enum error make_plan(const struct api_call *call, const json_t *body)
         const struct config_step *step = &applying->plan.steps[i];
 
         lint_for_dry_run(call->exchange, &(struct pattern_scope){call->txn, settings},
-                         step->kind->name, step->name, step->after);
+                         step->handler->kind->list, step->name, step->after);
     }
     return OK;
 }
@@ -396,14 +395,14 @@ static enum error config_apply(struct api_call *call)
     } else {
         struct config_step *step = &plan->steps[applying->next];
 
-        step->is_ending = step->is_ending && step->kind->has_more(call->result);
+        step->is_ending = step->is_ending && step->handler->has_more(call->result);
     }
     for (; applying->next < plan->n; applying->next++) {
         const struct config_step *step = &plan->steps[applying->next];
 
         if (step->is_ending) {
             call->name = step->name;
-            return step->kind->remove(call);
+            return step->handler->remove(call);
         }
     }
     return OK;

@@ -6,7 +6,7 @@
 /* All settings at once, for people who store them in files. Tables end with a row of zeros.
  *
  *   GET    /api/v1/config      {"revision": 812, "settings": {"groups": [{"name", "members", ...}],
- *                              "quotas": [...], ...}}: node/api/config/kinds.c lists the kinds
+ *                              "quotas": [...], ...}}: form_kinds[] lists the kinds
  *   POST   /api/v1/config      {"settings": as above, "prune": false}: the changes it would make;
  *                              {"revision": 812, "changes": [{"kind": "groups", "name": "web",
  *                              "action": "add" | "change" | "remove", "before", "after"}]}.

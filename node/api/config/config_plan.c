@@ -1,6 +1,5 @@
 #include "node/api/config/config_plan.h"
 
-#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
@@ -8,7 +7,6 @@
 #include "base/text/document.h"
 #include "node/api/access/leavers.h"
 #include "node/api/config/kinds.h"
-#include "node/api/forms/form.h"
 #include "node/api/mirrors/mirrors.h"
 #include "node/api/removals.h"
 #include "node/api/setting_patterns.h"
@@ -16,6 +14,7 @@
 #include "store/catalog/access/groups.h"
 #include "store/catalog/command.h"
 #include "store/catalog/config/bundle.h"
+#include "store/catalog/name.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>
@@ -25,17 +24,16 @@
 /* Objects are compared by the commands that would create them: "1h" and "60m", or a list in another
  * order, are equal if the cluster stores the same for both. */
 
-constexpr unsigned KINDS_MAX = 32;
-
 struct planning {
     struct config_plan *plan;
     struct catalog_txn *txn;
     struct bytes actor;
     struct command_id id;
     const json_t *all; /* All settings of the files. */
-    const struct setting_kind *kind;
-    json_t *current; /* Current objects of this kind, by name. */
-    json_t *wanted;  /* Wanted objects of this kind, by name. */
+    const struct setting_handler *handler;
+    const struct form_kind *kind; /* That of the handler. */
+    json_t *current;              /* Current objects of this kind, by name. */
+    json_t *wanted;               /* Wanted objects of this kind, by name. */
     struct reason *why;
 };
 
@@ -61,17 +59,30 @@ void config_plan_release(struct config_plan *plan)
 
 void config_plan_step_name(const struct config_step *step, struct reason *out)
 {
-    snprintf(out->text, sizeof out->text, "the %s %.*s", step->kind->one,
+    snprintf(out->text, sizeof out->text, "the %s %.*s", form_kind_one(step->handler->kind),
              step->name.size > 0 ? (int)step->name.size : 14,
              step->name.size > 0 ? (const char *)step->name.data : "of the cluster");
 }
 
 json_t *config_plan_step_detail(const struct config_step *step)
 {
-    return json_pack("{s:s, s:o}", "kind", step->kind->name, "name", json_of_text(step->name));
+    return json_pack("{s:s, s:o}", "kind", step->handler->kind->list, "name",
+                     json_of_text(step->name));
 }
 
 /* --- one object ------------------------------------------------------------------------------- */
+
+/* Read the name of an object, which is empty if it is omitted. false: it is no valid name. */
+static bool name_of(const struct form_kind *kind, const json_t *object, struct bytes *out)
+{
+    const json_t *name = json_object_get(object, form_api_name(kind->fields));
+
+    *out = BYTES_LITERAL("");
+    if (name != NULL) {
+        *out = bytes_of(json_string_value(name), json_string_length(name));
+    }
+    return name == NULL || (json_is_string(name) && out->size > 0 && out->size <= NAME_MAX_SIZE);
+}
 
 /* The command that makes the object; without one, the command that removes it. */
 static enum error write_command(struct planning *planning, struct bytes name, json_t *object,
@@ -88,17 +99,19 @@ static enum error write_command(struct planning *planning, struct bytes name, js
     enum error error;
 
     *out = api_command();
-    error = object != NULL ? planning->kind->put(&call) : planning->kind->remove(&call);
+    error = object != NULL ? planning->handler->put(&call) : planning->handler->remove(&call);
     json_decref(call.answer);
     return error;
 }
 
-static json_t *without_secret(const struct setting_kind *kind, json_t *object)
+static json_t *without_secret(const struct form_kind *kind, json_t *object)
 {
     json_t *copy = json_copy(object);
 
-    for (size_t i = 0; i < SETTING_SECRETS_MAX && kind->secrets[i] != NULL; i++) {
-        json_object_del(copy, kind->secrets[i]);
+    for (const struct form_field *field = kind->fields; field->name != NULL; field++) {
+        if (field->is_secret) {
+            json_object_del(copy, form_api_name(field));
+        }
     }
     return copy;
 }
@@ -147,9 +160,9 @@ static enum error add_step(struct planning *planning, enum config_action action,
                            json_t *before, json_t *after)
 {
     struct config_plan *plan = planning->plan;
-    struct config_step step = {planning->kind, action, name, before, after, {}, false};
+    struct config_step step = {planning->handler, action, name, before, after, {}, false};
     const struct pattern_scope scope = {planning->txn, planning->all};
-    enum error error = setting_patterns_check(&scope, planning->kind->name, after, before,
+    enum error error = setting_patterns_check(&scope, planning->kind->list, after, before,
                                               plan->patterns, planning->why);
 
     error = error != OK ? error : write_command(planning, name, after, &step.command);
@@ -165,8 +178,8 @@ static enum error add_step(struct planning *planning, enum config_action action,
         step_release(&step);
         return error;
     }
-    if (after != NULL && planning->kind->conceal != NULL) {
-        planning->kind->conceal(planning->txn, name, after);
+    if (after != NULL && planning->handler->conceal != NULL) {
+        planning->handler->conceal(planning->txn, name, after);
     }
     plan->steps = memory_resize_array(plan->steps, plan->n + 1, sizeof *plan->steps);
     plan->steps[plan->n++] = step;
@@ -187,20 +200,20 @@ static enum error plan_object(struct planning *planning, const char *key, json_t
     const json_t *stated = deny_of(after);
     struct bytes name;
 
-    (void)!setting_name(planning->kind, after, &name);
-    if (before == NULL && planning->kind->hidden != NULL) {
-        before = planning->kind->hidden(planning->txn, name);
+    (void)!name_of(planning->kind, after, &name);
+    if (before == NULL && planning->handler->hidden != NULL) {
+        before = planning->handler->hidden(planning->txn, name);
         if (before != NULL) { /* planning->current owns it. */
             json_object_set_new(planning->current, key, before);
         }
     }
-    if (removals_settle(planning->kind->name, before, after, BYTES_NONE, planning->why) != OK) {
-        blame(planning, &(struct config_step){.kind = planning->kind, .name = name});
+    if (removals_settle(planning->kind, before, after, BYTES_NONE, planning->why) != OK) {
+        blame(planning, &(struct config_step){.handler = planning->handler, .name = name});
         return ERROR_INVALID;
     }
     if (stated == NULL && json_array_size(deny_of(after)) > 0) {
         json_array_append_new(planning->plan->kept,
-                              json_pack("{s:s, s:o, s:O}", "kind", planning->kind->name, "name",
+                              json_pack("{s:s, s:o, s:O}", "kind", planning->kind->list, "name",
                                         json_of_text(name), "deny", deny_of(after)));
     }
     if (before != NULL && is_same(planning, name, before, after)) {
@@ -212,29 +225,41 @@ static enum error plan_object(struct planning *planning, const char *key, json_t
 
 /* --- one kind --------------------------------------------------------------------------------- */
 
+/* The members that an object gets if a file omits them. The caller owns the result. */
+static json_t *defaults_of(const struct form_kind *kind)
+{
+    json_t *defaults = json_object();
+
+    for (const struct form_field *field = kind->fields; field->name != NULL; field++) {
+        if (field->is_reset && form_kind_has(kind, field)) {
+            json_object_set_new(defaults, form_api_name(field), form_usual(field));
+        }
+    }
+    return defaults;
+}
+
 /* Index objects by name, with defaults for omitted members. */
 static enum error index_objects(struct planning *planning, const json_t *list, json_t **out)
 {
-    const struct setting_kind *kind = planning->kind;
-    json_t *defaults = kind->defaults != NULL ? json_loads(kind->defaults, 0, NULL) : json_object();
+    const struct form_kind *kind = planning->kind;
+    json_t *defaults = defaults_of(kind);
     enum error error = OK;
     json_t *object;
     size_t i;
 
-    CHECK(defaults != NULL);
     *out = json_object();
     json_array_foreach(list, i, object)
     {
         json_t *whole = json_copy(object);
         struct bytes name;
 
-        if (!json_is_object(object) || !setting_name(kind, object, &name)) {
+        if (!json_is_object(object) || !name_of(kind, object, &name)) {
             error = fail(planning->why, ERROR_INVALID,
-                         "%s, entry %zu: the string \"%s\" is missing", kind->name, i + 1,
-                         kind->key);
+                         "%s, entry %zu: the string \"%s\" is missing", kind->list, i + 1,
+                         form_api_name(kind->fields));
         } else if (json_object_getn(*out, (const char *)name.data, name.size) != NULL) {
             error = fail(planning->why, ERROR_INVALID, "%s: " BYTES_FMT " appears twice",
-                         kind->name, BYTES_ARG(name));
+                         kind->list, BYTES_ARG(name));
         } else {
             json_object_update_missing(whole, defaults);
             json_object_setn(*out, (const char *)name.data, name.size, whole);
@@ -304,7 +329,7 @@ static enum error plan_removals(struct planning *planning)
     const char *key;
     json_t *before;
 
-    if (planning->kind->remove == NULL) {
+    if (planning->handler->remove == NULL) {
         return OK;
     }
     json_object_foreach(planning->current, key, before)
@@ -312,7 +337,7 @@ static enum error plan_removals(struct planning *planning)
         struct bytes name;
 
         if (error == OK && json_object_get(planning->wanted, key) == NULL) {
-            (void)!setting_name(planning->kind, before, &name);
+            (void)!name_of(planning->kind, before, &name);
             error = add_step(planning, CONFIG_REMOVE, name, json_incref(before), NULL);
         }
     }
@@ -321,7 +346,7 @@ static enum error plan_removals(struct planning *planning)
 
 static enum error plan_kind(struct planning *planning, const json_t *wanted, bool removes)
 {
-    json_t *list = planning->kind->list(planning->txn);
+    json_t *list = planning->handler->list(planning->txn);
     enum error error = index_objects(planning, list, &planning->current);
 
     planning->wanted = NULL;
@@ -337,9 +362,9 @@ static enum error plan_kind(struct planning *planning, const json_t *wanted, boo
 
 /* --- members that leave groups ---------------------------------------------------------------- */
 
-static bool is_of_kind(const struct config_step *step, const char *kind)
+static bool is_of_group(const struct config_step *step)
 {
-    return strcmp(step->kind->name, kind) == 0;
+    return step->handler->kind == &form_kinds[KIND_GROUP];
 }
 
 /* For leavers_check(). The caller owns it. */
@@ -350,10 +375,9 @@ static json_t *changed_subjects(const struct config_plan *plan)
     for (size_t i = 0; i < plan->n; i++) {
         const struct config_step *step = &plan->steps[i];
         struct group_subject text;
-        struct bytes subject = is_of_kind(step, "groups") ? subject_of_group(step->name, &text)
-                                                          : step->name;
+        struct bytes subject = is_of_group(step) ? subject_of_group(step->name, &text) : step->name;
 
-        if (form_field_find(form_kind_find(step->kind->name)->fields, "grants") != NULL) {
+        if (form_field_find(step->handler->kind->fields, "grants") != NULL) {
             json_object_setn(changed, (const char *)subject.data, subject.size,
                              step->after != NULL ? step->after : json_null());
         }
@@ -369,7 +393,7 @@ static enum error check_leavers(struct planning *planning)
     for (size_t i = 0; i < planning->plan->n && error == OK; i++) {
         const struct config_step *step = &planning->plan->steps[i];
 
-        if (is_of_kind(step, "groups")) {
+        if (is_of_group(step)) {
             error = leavers_check(planning->txn, changed, step->name, planning->why);
         }
         if (error != OK) {
@@ -384,19 +408,18 @@ static enum error check_leavers(struct planning *planning)
 
 static enum error check_kinds(const json_t *wanted, struct reason *why)
 {
-    const char *names[KINDS_MAX + 1] = {NULL};
+    const char *names[KINDS + 1] = {NULL};
     enum error error;
 
-    CHECK(setting_kinds_n <= KINDS_MAX);
-    for (size_t i = 0; i < setting_kinds_n; i++) {
-        names[i] = setting_kinds[i].name;
+    for (size_t i = 0; i < KINDS; i++) {
+        names[i] = form_kinds[i].list;
     }
     if (!json_is_object(wanted)) {
         return fail(why, ERROR_INVALID,
                     "settings must be lists grouped by kind, such as {\"groups\": [...]}");
     }
     error = document_check_members(wanted, "the settings", names, NULL, why);
-    for (size_t i = 0; i < setting_kinds_n && error == OK; i++) {
+    for (size_t i = 0; i < KINDS && error == OK; i++) {
         const json_t *list = json_object_get(wanted, names[i]);
 
         if (list != NULL && !json_is_array(list)) {
@@ -422,14 +445,15 @@ enum error config_plan_make(struct catalog_txn *txn, const json_t *wanted, bool 
     planning.all = all = mirrors_with_remotes(txn, wanted);
     command_id_make(&planning.id);
     out->seen = catalog_settings_index(txn);
-    for (size_t i = 0; i < 2 * setting_kinds_n && error == OK; i++) {
-        bool removes = i >= setting_kinds_n;
+    for (size_t i = 0; i < 2 * (size_t)KINDS && error == OK; i++) {
+        bool removes = i >= KINDS;
         const json_t *list;
 
-        planning.kind = &setting_kinds[removes ? 2 * setting_kinds_n - 1 - i : i];
-        list = json_object_get(all, planning.kind->name);
+        planning.handler = setting_handlers[removes ? 2 * (size_t)KINDS - 1 - i : i];
+        planning.kind = planning.handler->kind;
+        list = json_object_get(all, planning.kind->list);
         /* Only kinds that the files themselves have are pruned. */
-        if (removes ? prune && json_object_get(wanted, planning.kind->name) != NULL
+        if (removes ? prune && json_object_get(wanted, planning.kind->list) != NULL
                     : list != NULL) {
             error = plan_kind(&planning, list, removes);
         }
@@ -443,8 +467,8 @@ json_t *config_export(struct catalog_txn *txn)
 {
     json_t *all = json_object();
 
-    for (size_t i = 0; i < setting_kinds_n; i++) {
-        json_object_set_new(all, setting_kinds[i].name, setting_kinds[i].list(txn));
+    for (size_t i = 0; i < KINDS; i++) {
+        json_object_set_new(all, form_kinds[i].list, setting_handlers[i]->list(txn));
     }
     return all;
 }
@@ -452,8 +476,7 @@ json_t *config_export(struct catalog_txn *txn)
 /* --- for people ------------------------------------------------------------------------------- */
 
 /* The members in which an object differs from another one (NULL: all), without its secret. */
-static json_t *difference(const struct setting_kind *kind, const json_t *object,
-                          const json_t *other)
+static json_t *difference(const struct form_kind *kind, const json_t *object, const json_t *other)
 {
     json_t *shown = json_object(), *value;
     const char *key;
@@ -466,18 +489,17 @@ static json_t *difference(const struct setting_kind *kind, const json_t *object,
             json_object_set(shown, key, value);
         }
     }
-    for (size_t i = 0; i < SETTING_SECRETS_MAX && kind->secrets[i] != NULL; i++) {
-        if (json_object_get(shown, kind->secrets[i]) != NULL) {
-            json_object_set_new(shown, kind->secrets[i], json_string("(new)"));
+    for (const struct form_field *field = kind->fields; field->name != NULL; field++) {
+        if (field->is_secret && json_object_get(shown, form_api_name(field)) != NULL) {
+            json_object_set_new(shown, form_api_name(field), json_string("(new)"));
         }
     }
     return shown;
 }
 
-static json_t *spelled(const struct setting_kind *kind, json_t *object, bool as_document)
+static json_t *spelled(const struct form_kind *kind, json_t *object, bool as_document)
 {
-    return as_document && object != NULL ? form_write(form_kind_find(kind->name), object)
-                                         : json_incref(object);
+    return as_document && object != NULL ? form_write(kind, object) : json_incref(object);
 }
 
 json_t *config_plan_json(const struct config_plan *plan, bool as_documents)
@@ -488,15 +510,17 @@ json_t *config_plan_json(const struct config_plan *plan, bool as_documents)
 
     for (size_t i = 0; i < plan->n; i++) {
         const struct config_step *step = &plan->steps[i];
-        json_t *object = json_pack("{s:s, s:o, s:s}", "kind", step->kind->name, "name",
+        json_t *object = json_pack("{s:s, s:o, s:s}", "kind", step->handler->kind->list, "name",
                                    json_of_text(step->name), "action", actions[step->action]);
-        json_t *before = spelled(step->kind, step->before, as_documents);
-        json_t *after = spelled(step->kind, step->after, as_documents);
+        json_t *before = spelled(step->handler->kind, step->before, as_documents);
+        json_t *after = spelled(step->handler->kind, step->after, as_documents);
 
         json_object_set_new(object, "before",
-                            before != NULL ? difference(step->kind, before, after) : json_null());
+                            before != NULL ? difference(step->handler->kind, before, after)
+                                           : json_null());
         json_object_set_new(object, "after",
-                            after != NULL ? difference(step->kind, after, before) : json_null());
+                            after != NULL ? difference(step->handler->kind, after, before)
+                                          : json_null());
         json_decref(before);
         json_decref(after);
         json_array_append_new(list, object);

@@ -13,12 +13,12 @@
  * (store/catalog/config/bundle.h). */
 
 struct catalog_txn;
-struct setting_kind;
+struct setting_handler;
 
 enum config_action { CONFIG_ADD = 1, CONFIG_CHANGE, CONFIG_REMOVE };
 
 struct config_step {
-    const struct setting_kind *kind;
+    const struct setting_handler *handler;
     enum config_action action;
     struct bytes name;      /* Borrowed from before or after. */
     json_t *before, *after; /* NULL: the object does not exist. */
@@ -36,7 +36,7 @@ struct config_plan {
     json_t *refused; /* config_plan_step_detail() of the object that caused an error, or NULL. */
 };
 
-/* wanted: {"groups": [...], ...}, with the names of setting_kinds[]. Kinds without a list stay
+/* wanted: {"groups": [...], ...}, with the lists of form_kinds[]. Kinds without a list stay
  * unchanged. prune: remove objects that are not in their list. Errors such as ERROR_INVALID name
  * the object. Release *out in any case. */
 enum error config_plan_make(struct catalog_txn *txn, const json_t *wanted, bool prune,

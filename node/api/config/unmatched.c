@@ -96,17 +96,18 @@ static void search_state(struct search *search, const char *kind, struct bytes n
     json_decref(setting);
 }
 
-static void search_kind(struct search *search, const struct setting_kind *kind)
+static void search_kind(struct search *search, const struct setting_handler *handler)
 {
-    json_t *list = kind->list(search->scope.txn), *setting;
+    const struct form_kind *kind = handler->kind;
+    json_t *list = handler->list(search->scope.txn), *setting;
     size_t i;
 
-    search->kind = kind->name;
-    search->one = kind->one;
+    search->kind = kind->list;
+    search->one = form_kind_one(kind);
     json_array_foreach(list, i, setting)
     {
-        search->name = json_member_bytes(setting, kind->key);
-        setting_patterns_walk(&search->scope, kind->name, setting, search->visit, search);
+        search->name = json_member_bytes(setting, form_api_name(kind->fields));
+        setting_patterns_walk(&search->scope, kind->list, setting, search->visit, search);
     }
     json_decref(list);
 }
@@ -129,8 +130,8 @@ enum error unmatched_list(struct api_call *call)
     READ_ONLY_FOR_EACH (mode, call->txn) {
         search_state(&search, "read-only", mode.glob, mode.glob);
     }
-    for (size_t i = 0; i < setting_kinds_n; i++) {
-        search_kind(&search, &setting_kinds[i]);
+    for (size_t i = 0; i < KINDS; i++) {
+        search_kind(&search, setting_handlers[i]);
     }
     json_array_extend(search.problems, search.others);
     call->answer = json_pack("{s:o, s:I, s:I}", "patterns", search.problems, "omitted",
@@ -167,8 +168,8 @@ json_t *settings_left_by_rename(struct api_call *call, struct bytes from, struct
                             .to = to,
                             .problems = json_array()};
 
-    for (size_t i = 0; i < setting_kinds_n; i++) {
-        search_kind(&search, &setting_kinds[i]);
+    for (size_t i = 0; i < KINDS; i++) {
+        search_kind(&search, setting_handlers[i]);
     }
     return search.problems;
 }

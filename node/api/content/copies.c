@@ -10,6 +10,7 @@
 #include "node/api/operation.h"
 #include "node/api/pattern.h"
 #include "node/api/readable.h"
+#include "node/api/setting.h"
 #include "node/content/wanted_copies.h"
 #include "node/core/control/control.h"
 #include "node/core/worker.h"
@@ -100,7 +101,7 @@ static enum error copies_list(struct api_call *call)
     return OK;
 }
 
-json_t *copies_export(struct catalog_txn *txn)
+static json_t *copies_export(struct catalog_txn *txn)
 {
     struct replication_setting setting;
     json_t *list = json_array();
@@ -224,14 +225,13 @@ static enum error read_setting(struct api_call *call, const struct replication_s
     return error != OK ? error : read_store(call, &out->store);
 }
 
-enum error copies_put(struct api_call *call)
+static enum error copies_put(struct api_call *call)
 {
-    static const char *const allowed[] = {"copies", "write_quorum", "store", "repositories", NULL};
     struct placement members;
     struct replication_setting before, setting;
     struct reason warning = {""};
     struct bytes glob = BYTES_NONE;
-    enum error error = json_body_check_forcible(call, PLACE, allowed);
+    enum error error = setting_check_call(KIND_COPIES, call, PLACE);
 
     error = error != OK ? error : repositories_read(call, PLACE, &glob);
     if (error != OK) {
@@ -259,7 +259,7 @@ enum error copies_put(struct api_call *call)
     return error;
 }
 
-enum error copies_delete(struct api_call *call)
+static enum error copies_delete(struct api_call *call)
 {
     static const struct replication_setting none = {0, 0};
     struct bytes glob;
@@ -275,10 +275,13 @@ enum error copies_delete(struct api_call *call)
     return error;
 }
 
+const struct setting_handler copies_handler = {&form_kinds[KIND_COPIES], copies_export, copies_put,
+                                               copies_delete};
+
 const struct route routes_copies[] = {
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/settings", ACCESS_LOGIN, .view = copies_list),
     API_ROUTE(HTTP_PUT_, "/api/v1/settings", ACCESS_ADMIN, .body = API_BODY_JSON,
-              .patterns = "copies", .stored = copies_export, .change = copies_put),
+              .setting = &copies_handler, .change = copies_put),
     API_ROUTE(HTTP_DELETE_, "/api/v1/settings", ACCESS_ADMIN, .change = copies_delete),
     {},
 };

@@ -141,7 +141,7 @@ const struct route routes_gc[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/gc/why/{digest}", ACCESS_ADMIN, .view = gc_why_get,
               .is_long = true),
     API_ROUTE(HTTP_PUT_, "/api/v1/gc/settings", ACCESS_ADMIN, .body = API_BODY_JSON,
-              .patterns = "untagged", .stored = gc_untagged_export, .change = gc_settings_put),
+              .setting = &gc_untagged_handler, .change = gc_settings_put),
     API_ROUTE(HTTP_DELETE_, "/api/v1/gc/settings", ACCESS_ADMIN, .change = gc_untagged_delete),
     {},
 };

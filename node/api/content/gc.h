@@ -83,14 +83,8 @@ enum error gc_settings_put(struct api_call *call);
 enum error gc_untagged_delete(struct api_call *call);
 /* {"audit": "365d", "tag_history": "forever", ...}; the caller owns it. */
 json_t *gc_history_json(struct history_lifetimes lifetimes);
-/* For files of settings (node/api/config/kinds.h). */
-json_t *gc_grace_export(struct catalog_txn *txn);
-enum error gc_grace_put(struct api_call *call);
-json_t *gc_untagged_export(struct catalog_txn *txn);
-/* The entry that applies to all repositories while none is stored; NULL for a pattern. */
-json_t *gc_untagged_default(struct catalog_txn *txn, struct bytes glob);
-enum error gc_untagged_put(struct api_call *call);
-json_t *gc_history_export(struct catalog_txn *txn);
-enum error gc_history_put(struct api_call *call);
+extern const struct setting_handler gc_grace_handler;
+extern const struct setting_handler gc_untagged_handler;
+extern const struct setting_handler gc_history_handler;
 
 #endif

@@ -11,6 +11,7 @@
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
 #include "node/api/pattern.h"
+#include "node/api/setting.h"
 #include "store/catalog/content/collection.h"
 #include "store/catalog/content/untagged.h"
 #include "store/catalog/history_lifetimes.h"
@@ -106,12 +107,12 @@ static enum error put_history(struct api_call *call, const char *place)
 
 enum error gc_settings_put(struct api_call *call)
 {
-    static const char *const allowed[] = {
-        "lease", "untagged", "repositories", "audit", "tag_history", "promotions", NULL};
+    static const char *const allowed[] = {"lease",       "untagged",   "repositories", "audit",
+                                          "tag_history", "promotions", "force",        NULL};
     static const char place[] = "the garbage collection settings";
     struct bytes glob = BYTES_NONE;
     uint64_t grace_ms = 0, kept_ms;
-    enum error untagged, grace, error = json_body_check_forcible(call, place, allowed);
+    enum error untagged, grace, error = api_check_members(call, place, allowed);
 
     error = error != OK ? error : repositories_read(call, place, &glob);
     if (error != OK) {
@@ -158,7 +159,7 @@ static json_t *exact_json(uint64_t ms)
     return json_string(ms == 0 ? GC_FOREVER : text);
 }
 
-json_t *gc_grace_export(struct catalog_txn *txn)
+static json_t *gc_grace_export(struct catalog_txn *txn)
 {
     struct collection_setting setting;
 
@@ -166,12 +167,11 @@ json_t *gc_grace_export(struct catalog_txn *txn)
     return json_pack("[{s:o}]", "lease", exact_json(setting.grace_ms));
 }
 
-enum error gc_grace_put(struct api_call *call)
+static enum error gc_grace_put(struct api_call *call)
 {
-    static const char *const allowed[] = {"lease", NULL};
     static const char place[] = "the lease";
     uint64_t ms = 0;
-    enum error error = api_check_members(call, place, allowed);
+    enum error error = setting_check_call(KIND_GC_GRACE, call, place);
 
     error = error != OK ? error : document_duration(call->body, place, "lease", &ms, call->why);
     if (error == ERROR_NOT_FOUND) {
@@ -180,7 +180,7 @@ enum error gc_grace_put(struct api_call *call)
     return error != OK ? error : write_grace(call, place, ms);
 }
 
-json_t *gc_untagged_export(struct catalog_txn *txn)
+static json_t *gc_untagged_export(struct catalog_txn *txn)
 {
     json_t *list = json_array();
     struct bytes glob;
@@ -195,17 +195,17 @@ json_t *gc_untagged_export(struct catalog_txn *txn)
     return list;
 }
 
-json_t *gc_untagged_default(struct catalog_txn *, struct bytes glob)
+/* The entry that applies to all repositories while none is stored; NULL for a pattern. */
+static json_t *gc_untagged_default(struct catalog_txn *, struct bytes glob)
 {
     return glob.size == 0 ? json_pack("{s:s}", "kept", GC_FOREVER) : NULL;
 }
 
-enum error gc_untagged_put(struct api_call *call)
+static enum error gc_untagged_put(struct api_call *call)
 {
-    static const char *const allowed[] = {"repositories", "kept", NULL};
     static const char place[] = "the time for untagged images";
     uint64_t ms = 0;
-    enum error error = api_check_members(call, place, allowed);
+    enum error error = setting_check_call(KIND_GC_UNTAGGED, call, place);
 
     error = error != OK ? error : repositories_check(call->name, call->why);
     error = error != OK ? error : read_lifetime(call, place, "kept", &ms);
@@ -226,15 +226,25 @@ json_t *gc_history_json(struct history_lifetimes lifetimes)
     return object;
 }
 
-json_t *gc_history_export(struct catalog_txn *txn)
+static json_t *gc_history_export(struct catalog_txn *txn)
 {
     return json_pack("[o]", gc_history_json(catalog_history_lifetimes(txn)));
 }
 
-enum error gc_history_put(struct api_call *call)
+static enum error gc_history_put(struct api_call *call)
 {
     static const char place[] = "the times for the history";
-    enum error error = api_check_members(call, place, history_part_names);
+    enum error error = setting_check_call(KIND_GC_HISTORY, call, place);
 
     return error != OK ? error : write_history(call, place);
 }
+
+const struct setting_handler gc_grace_handler = {&form_kinds[KIND_GC_GRACE], gc_grace_export,
+                                                 gc_grace_put};
+
+const struct setting_handler gc_untagged_handler = {
+    &form_kinds[KIND_GC_UNTAGGED], gc_untagged_export, gc_untagged_put, gc_untagged_delete,
+    .hidden = gc_untagged_default};
+
+const struct setting_handler gc_history_handler = {&form_kinds[KIND_GC_HISTORY], gc_history_export,
+                                                   gc_history_put};

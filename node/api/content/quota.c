@@ -10,6 +10,7 @@
 #include "node/api/operation.h"
 #include "node/api/pattern.h"
 #include "node/api/readable.h"
+#include "node/api/setting.h"
 #include "store/catalog/access/rights.h"
 #include "store/catalog/content/caches.h"
 #include "store/catalog/table.h"
@@ -59,7 +60,7 @@ static enum error quota_list(struct api_call *call)
 }
 
 /* Without the sizes of caches, which are listed with the caches. */
-json_t *quotas_export(struct catalog_txn *txn)
+static json_t *quotas_export(struct catalog_txn *txn)
 {
     json_t *list = json_array();
     struct quota quota;
@@ -130,9 +131,8 @@ static enum error take_cache_size(struct api_call *call, int64_t *max_bytes)
 
 static enum error read_quota(struct api_call *call, struct bytes *glob, struct quota *out)
 {
-    static const char *const allowed[] = {"repositories", "max_bytes", "max_tags", NULL};
     int64_t max_bytes = -1, max_tags = -1;
-    enum error error = json_body_check_forcible(call, PLACE, allowed);
+    enum error error = setting_check_call(KIND_QUOTA, call, PLACE);
 
     error = error != OK ? error : repositories_read(call, PLACE, glob);
     error = error != OK ? error
@@ -153,7 +153,7 @@ static enum error read_quota(struct api_call *call, struct bytes *glob, struct q
     return error;
 }
 
-enum error quota_put(struct api_call *call)
+static enum error quota_put(struct api_call *call)
 {
     struct reason warning = {""};
     struct bytes glob = BYTES_NONE;
@@ -175,7 +175,7 @@ enum error quota_put(struct api_call *call)
     return error;
 }
 
-enum error quota_delete(struct api_call *call)
+static enum error quota_delete(struct api_call *call)
 {
     struct bytes glob;
     enum error error = repositories_required(call, &glob);
@@ -187,11 +187,14 @@ enum error quota_delete(struct api_call *call)
     return error;
 }
 
+const struct setting_handler quota_handler = {&form_kinds[KIND_QUOTA], quotas_export, quota_put,
+                                              quota_delete};
+
 const struct route routes_quotas[] = {
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/quotas", ACCESS_LOGIN, .view = quota_list,
               .is_long = true),
     API_ROUTE(HTTP_PUT_, "/api/v1/quotas", ACCESS_ADMIN, .body = API_BODY_JSON,
-              .patterns = "quotas", .stored = quotas_export, .change = quota_put),
+              .setting = &quota_handler, .change = quota_put),
     API_ROUTE(HTTP_DELETE_, "/api/v1/quotas", ACCESS_ADMIN, .change = quota_delete),
     {},
 };

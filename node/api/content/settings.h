@@ -1,10 +1,7 @@
 #ifndef NODE_API_CONTENT_SETTINGS_H
 #define NODE_API_CONTENT_SETTINGS_H
 
-#include "base/error.h"
 #include "node/core/route.h"
-
-#include <jansson.h>
 
 /* The number of copies of content, and quotas for repositories. DELETE takes the repositories'
  * pattern from the query, since patterns contain slashes. Tables end with a row of zeros.
@@ -22,16 +19,7 @@
  * 200 DELETE /api/v1/quotas     ?repositories=GLOB; 204 */
 extern const struct route routes_copies[];
 extern const struct route routes_quotas[];
-
-struct api_call;
-struct catalog_txn;
-
-/* For files of settings (node/api/config/kinds.h). */
-json_t *copies_export(struct catalog_txn *txn);
-enum error copies_put(struct api_call *call);
-enum error copies_delete(struct api_call *call);
-json_t *quotas_export(struct catalog_txn *txn);
-enum error quota_put(struct api_call *call);
-enum error quota_delete(struct api_call *call);
+extern const struct setting_handler copies_handler;
+extern const struct setting_handler quota_handler;
 
 #endif

@@ -7,6 +7,7 @@
 #include "base/text/document.h"
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
+#include "node/api/setting.h"
 #include "node/events/backlog.h"
 #include "node/events/event.h"
 #include "node/http/exchange.h"
@@ -114,7 +115,7 @@ static enum error webhook_list(struct api_call *call)
     return OK;
 }
 
-json_t *webhooks_export(struct catalog_txn *txn)
+static json_t *webhooks_export(struct catalog_txn *txn)
 {
     json_t *list = json_array();
     struct webhook_record record;
@@ -152,7 +153,7 @@ static enum error reveal_url(struct catalog_txn *txn, struct webhook_record *rec
                      "the rest: write the whole URL, or set url_secret to a file that contains it");
 }
 
-void webhook_conceal(struct catalog_txn *txn, struct bytes name, json_t *object)
+static void webhook_conceal(struct catalog_txn *txn, struct bytes name, json_t *object)
 {
     struct bytes url = json_member_bytes(object, "url");
     struct webhook_record stored;
@@ -190,10 +191,6 @@ static enum error take_patterns(const json_t *body, const char *key, struct buff
 
 static enum error take_values(const json_t *body, struct webhook_record *record, struct reason *why)
 {
-    static const char *const allowed[] = {
-        "name",         "url",      "url_secret", "format",        "events",
-        "repositories", "registry", "secret",     "secret_header", "min_severity",
-        "paused",       "state",    NULL};
     const struct {
         const char *key;
         struct bytes *value;
@@ -203,7 +200,7 @@ static enum error take_values(const json_t *body, struct webhook_record *record,
                  {"secret", &record->secret},
                  {"secret_header", &record->secret_header}};
     size_t format = WEBHOOK_CLOUDEVENTS, severity = SEVERITIES;
-    enum error error = document_check_members(body, PLACE, allowed, NULL, why);
+    enum error error = setting_check_members(KIND_WEBHOOK, body, PLACE, why);
 
     error = error != OK ? error : json_body_check_name(body, PLACE, record->name, why);
     for (size_t i = 0; i < sizeof texts / sizeof texts[0] && error == OK; i++) {
@@ -287,7 +284,7 @@ enum error webhook_lint(const json_t *object, struct reason *why)
     return error;
 }
 
-enum error webhook_put(struct api_call *call)
+static enum error webhook_put(struct api_call *call)
 {
     struct put_body body;
     enum error error = body_read(call->txn, call->name, call->body, &body, call->why);
@@ -318,7 +315,7 @@ enum error webhook_put(struct api_call *call)
     return error;
 }
 
-enum error webhook_delete(struct api_call *call)
+static enum error webhook_delete(struct api_call *call)
 {
     command_webhook_delete(call->command, call->id, call->actor, call->name);
     return OK;
@@ -348,12 +345,16 @@ static enum error webhook_resend(struct api_call *call)
     return error;
 }
 
+const struct setting_handler webhook_handler = {&form_kinds[KIND_WEBHOOK], webhooks_export,
+                                                webhook_put, webhook_delete,
+                                                .conceal = webhook_conceal};
+
 const struct route routes_webhooks[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/webhooks", ACCESS_ADMIN, .view = webhook_list, .is_long = true),
     API_ROUTE(HTTP_GET_, "/api/v1/webhooks/{webhook}", ACCESS_ADMIN, .view = webhook_show),
     API_ROUTE(HTTP_PUT_, "/api/v1/webhooks/{webhook}", ACCESS_ADMIN, .body = API_BODY_JSON,
-              .reads_first = true, .patterns = "webhooks", .stored = webhooks_export,
-              .change = webhook_put, .view = webhook_show),
+              .reads_first = true, .setting = &webhook_handler, .change = webhook_put,
+              .view = webhook_show),
     API_ROUTE(HTTP_DELETE_, "/api/v1/webhooks/{webhook}", ACCESS_ADMIN, .change = webhook_delete),
     API_ROUTE(HTTP_POST_, "/api/v1/webhooks/{webhook}/resend", ACCESS_ADMIN, .body = API_BODY_JSON,
               .reads_first = true, .change = webhook_resend, .view = webhook_show),

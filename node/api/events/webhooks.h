@@ -1,7 +1,6 @@
 #ifndef NODE_API_EVENTS_WEBHOOKS_H
 #define NODE_API_EVENTS_WEBHOOKS_H
 
-#include "base/bytes.h"
 #include "base/error.h"
 #include "node/core/route.h"
 
@@ -18,15 +17,7 @@
  * No answer has more of a URL than its scheme and host: "https://hooks.example/ (hidden)". In a PUT
  * that text stands for the stored URL, so what was read can be written back. */
 extern const struct route routes_webhooks[];
-
-struct api_call;
-struct catalog_txn;
-
-/* For files of settings (node/api/config/kinds.h). */
-json_t *webhooks_export(struct catalog_txn *txn);
-enum error webhook_put(struct api_call *call);
-enum error webhook_delete(struct api_call *call);
-void webhook_conceal(struct catalog_txn *txn, struct bytes name, json_t *object);
+extern const struct setting_handler webhook_handler;
 /* What can be said of such an object without a cluster. ERROR_INVALID. */
 enum error webhook_lint(const json_t *object, struct reason *why);
 

@@ -8,6 +8,7 @@
 #include "base/text/name.h"
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
+#include "node/api/setting.h"
 #include "node/core/self.h"
 #include "node/core/worker.h"
 #include "node/http/handler/cluster_key.h"
@@ -140,7 +141,7 @@ static enum error signing_keys_view(struct api_call *call)
     return OK;
 }
 
-json_t *signing_keys_export(struct catalog_txn *txn)
+static json_t *signing_keys_export(struct catalog_txn *txn)
 {
     json_t *list = json_array();
     struct known_key key;
@@ -166,13 +167,12 @@ static enum error write_key(struct api_call *call, struct bytes key)
     return error;
 }
 
-enum error signing_key_put(struct api_call *call)
+static enum error signing_key_put(struct api_call *call)
 {
-    static const char *const allowed[] = {"name", "key", NULL};
     static const char place[] = "the key";
     struct bytes text = BYTES_NONE;
     uint8_t key[KNOWN_KEY_SIZE];
-    enum error error = api_check_members(call, place, allowed);
+    enum error error = setting_check_call(KIND_SIGNING_KEY, call, place);
 
     error = error != OK ? error : json_body_check_name(call->body, place, call->name, call->why);
     error = error != OK ? error : document_text(call->body, place, "key", &text, call->why);
@@ -190,11 +190,14 @@ enum error signing_key_put(struct api_call *call)
     return write_key(call, bytes_of(key, sizeof key));
 }
 
-enum error signing_key_delete(struct api_call *call)
+static enum error signing_key_delete(struct api_call *call)
 {
     command_known_key_put(call->command, call->id, call->actor, call->name, BYTES_NONE);
     return OK;
 }
+
+const struct setting_handler signing_key_handler = {
+    &form_kinds[KIND_SIGNING_KEY], signing_keys_export, signing_key_put, signing_key_delete};
 
 const struct route routes_signing_keys[] = {
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/signing-key", ACCESS_LOGIN, .change = own_key_get,

@@ -1,10 +1,7 @@
 #ifndef NODE_API_EXPORTS_SIGNING_KEYS_H
 #define NODE_API_EXPORTS_SIGNING_KEYS_H
 
-#include "base/error.h"
 #include "node/core/route.h"
-
-#include <jansson.h>
 
 /* Public keys of clusters.
  *
@@ -27,13 +24,7 @@ struct signing_key;
  * there is none yet. The call then has the command that creates it, and its step will run again. */
 bool signing_key_need(struct api_call *call, struct signing_key *out);
 
-/* --- for settings in files (node/api/config/kinds.h) ------------------------------------------ */
-
-struct catalog_txn;
-
-/* [{"name", "key"}]: of other clusters. The caller owns the list. */
-json_t *signing_keys_export(struct catalog_txn *txn);
-enum error signing_key_put(struct api_call *call);
-enum error signing_key_delete(struct api_call *call);
+/* The keys of other clusters. */
+extern const struct setting_handler signing_key_handler;
 
 #endif

@@ -1,4 +1,6 @@
-#include "node/api/forms/form.h"
+#include "node/api/forms/form_kinds.h"
+
+#include "base/nearest.h"
 
 #include <string.h>
 
@@ -8,17 +10,33 @@
 #define SAFE     .absent = FORM_ABSENT_SAFE
 #define ELSE_ALL .absent = FORM_ABSENT_ALL
 #define KEPT     .absent = FORM_ABSENT_KEPT
-#define FOREVER  .usual = "\"forever\"", .words = "forever"
+#define RESET    .is_reset = true
+#define SECRET   .is_secret = true
+#define LOCAL    .reach = FORM_REACH_LOCAL
+#define FOREVER  .usual = "\"forever\"", .words = "forever", RESET
+#define WORDS(...)                                                                                 \
+    (const char *const[])                                                                          \
+    {                                                                                              \
+        __VA_ARGS__, NULL                                                                          \
+    }
+/* Repository patterns. A retention rule, a time for untagged images or a number of copies protects,
+ * because it may be the exception from a wider setting that keeps less. Grants and allow lists only
+ * permit, so they fail safely. */
+#define GLOBS(...) .patterns = {__VA_ARGS__}
 /* clang-format off */
 #define NAME    {"name", FORM_TEXT, "Its name"}
-#define PATTERN {"name", FORM_TEXT, "A repository pattern, such as dev/**", .api = "repositories"}
-#define GRANTS  {"grants", FORM_GRANTS, "Rights: pull,push:dev/**", .api = "bindings", NO_ITEMS, \
-                 EXPLICIT, SAFE}
-#define DENY    {"deny", FORM_GRANTS, "Deny rules, which override every grant; kept if omitted", \
-                 NO_ITEMS, EXPLICIT, KEPT}
+#define PATTERN(...) {"name", FORM_TEXT, "A repository pattern, such as dev/**",                   \
+                 .api = "repositories", GLOBS(__VA_ARGS__)}
+#define GRANTS  {"grants", FORM_GRANTS, "Rights: pull,push:dev/**", .api = "bindings", NO_ITEMS,   \
+                 EXPLICIT, SAFE, RESET, GLOBS("grant")}
+#define DENY(...) {"deny", FORM_GRANTS, "Deny rules, which override every grant; kept if omitted", \
+                 NO_ITEMS, EXPLICIT, KEPT, GLOBS("deny rule", FORM_PROTECTS | FORM_MAY_BE_BACKED), \
+                 __VA_ARGS__}
+#define PERSON  {"person", FORM_TEXT, "The user who is responsible for this account; kept if "     \
+                 "omitted", .usual = "\"\"", EXPLICIT, KEPT}
 #define CA(o)   {"ca", FORM_TEXT, "The CA certificate that verifies the server, in PEM format",    \
                  EXPLICIT, ELSE_ALL, .option = (o)},                                               \
-                {"ca_file", FORM_TEXT, "A file with the CA certificate, relative to this file"}
+                {"ca_file", FORM_TEXT, "A file with the CA certificate, relative to this file", LOCAL}
 /* clang-format on */
 
 /* --- access ----------------------------------------------------------------------------------- */
@@ -28,8 +46,9 @@ static const struct form_field directory[] = {
     {"url", FORM_TEXT, "The server URLs, separated by commas: ldaps://dc1.example.com", HARMLESS},
     {"user", FORM_TEXT, "The account that is used for searches (bind DN)", HARMLESS},
     {"password", FORM_TEXT,
-     "The search account's password; use password_file to keep it out of this file", HARMLESS},
-    {"password_file", FORM_TEXT, "A file with the password, relative to this file"},
+     "The search account's password; use password_file to keep it out of this file", HARMLESS,
+     SECRET},
+    {"password_file", FORM_TEXT, "A file with the password, relative to this file", LOCAL},
     {"base", FORM_TEXT, "The base DN of users: dc=example,dc=com", .usual = "\"\"", EXPLICIT,
      ELSE_ALL},
     {"group_base", FORM_TEXT, "The base DN of groups, if they are not below base", HARMLESS},
@@ -52,15 +71,15 @@ static const struct form_field issuer[] = {
     {"audience", FORM_TEXT, "The aud claim that the tokens of jobs must have", ELSE_ALL},
     {"client_id", FORM_TEXT, "The OAuth client id for user logins", HARMLESS},
     {"client_secret", FORM_TEXT,
-     "The client secret; use client_secret_file to keep it out of this file", HARMLESS},
-    {"client_secret_file", FORM_TEXT, "A file with the secret, relative to this file"},
+     "The client secret; use client_secret_file to keep it out of this file", HARMLESS, SECRET},
+    {"client_secret_file", FORM_TEXT, "A file with the secret, relative to this file", LOCAL},
     {"client_auth", FORM_TEXT, "How the secret is sent", HARMLESS},
     {"device_client_id", FORM_TEXT, "The OAuth client id for logins from a terminal", HARMLESS},
     {"device_client_secret", FORM_TEXT,
      "The device client's secret; use device_client_secret_file to keep it out of this file",
-     HARMLESS},
+     HARMLESS, SECRET},
     {"device_client_secret_file", FORM_TEXT,
-     "A file with the device client's secret, relative to this file"},
+     "A file with the device client's secret, relative to this file", LOCAL},
     {"name_claim", FORM_TEXT, "The claim with the user's name", HARMLESS},
     {"groups_claim", FORM_TEXT, "The claim with the user's groups", HARMLESS},
     {"recheck", FORM_DURATION, "How often a user is checked again with the issuer", HARMLESS},
@@ -68,30 +87,38 @@ static const struct form_field issuer[] = {
     CA("issuer-ca-file"),
     {"jwks", FORM_ANY, "Fixed keys to use instead of the keys that the issuer publishes", SAFE},
     {"certificate_ca", FORM_TEXT, "The CA of client certificates, in PEM format", HARMLESS},
-    {"certificate_ca_file", FORM_TEXT, "A file with the CA certificate, relative to this file"},
+    {"certificate_ca_file", FORM_TEXT, "A file with the CA certificate, relative to this file",
+     LOCAL},
     {},
 };
 
-static const struct form_field account[] = {
-    NAME,
-    {"person", FORM_TEXT, "The user who is responsible for this account; kept if omitted",
-     .usual = "\"\"", EXPLICIT, KEPT},
-    GRANTS,
-    DENY,
-    {},
+static const struct form_field user[] = {NAME, PERSON, GRANTS, DENY(), {}};
+
+static const struct form_field robot[] = {
+    NAME, PERSON, GRANTS, DENY(.reach = FORM_REACH_FILES), {},
 };
 
 static const struct form_field user_link[] = {
-    {"name", FORM_TEXT, "A directory or issuer and a user name: corp:ann", .api = "link"},
+    {"name", FORM_TEXT, "A directory or issuer and a user name: corp:ann", .api = "link",
+     .reach = FORM_REACH_FILES},
     {},
 };
+
+static enum error refuse_job_claim(const char *update, const char *claim, struct reason *why)
+{
+    return fail(why, ERROR_INVALID,
+                "without the claim %s, more jobs could log in: state it, or lift the restriction "
+                "on purpose with the value \"**\" or `%s --remove-claim '%s'`",
+                claim, update, claim);
+}
 
 static const struct form_field trust[] = {
     NAME,
     {"issuer", FORM_TEXT, "The issuer of the jobs' tokens"},
-    {"claims", FORM_ANY, "Patterns that the claims of a token must match", ELSE_ALL},
+    {"claims", FORM_ANY, "Patterns that the claims of a token must match", ELSE_ALL,
+     .refuse_entry = refuse_job_claim},
     GRANTS,
-    DENY,
+    DENY(),
     {"expires", FORM_DURATION, "How long a job's key is valid", .usual = "\"60m\""},
     {"person", FORM_TEXT, "The user who is responsible for this account", ELSE_ALL},
     {"person_claim", FORM_TEXT, "The claim that identifies who started a job", ELSE_ALL,
@@ -101,18 +128,18 @@ static const struct form_field trust[] = {
 
 static const struct form_field group[] = {
     NAME,
-    {"members", FORM_TEXTS, "Users, robots and group:NAME", NO_ITEMS, EXPLICIT, SAFE},
+    {"members", FORM_TEXTS, "Users, robots and group:NAME", NO_ITEMS, EXPLICIT, SAFE, RESET},
     {"outside", FORM_ANY, "Directory and issuer groups whose users are members", NO_ITEMS, EXPLICIT,
-     SAFE},
+     SAFE, RESET},
     GRANTS,
-    DENY,
+    DENY(),
     {},
 };
 
 static const struct form_field everybody[] = {
     {"name", FORM_TEXT, "Always anonymous", .words = "anonymous"},
     GRANTS,
-    DENY,
+    DENY(),
     {},
 };
 
@@ -138,8 +165,10 @@ static const struct form_field remote[] = {
     {"fresh", FORM_DURATION, "How long a tag is cached", .usual = "\"1m\"", HARMLESS},
     {"fixed", FORM_TEXTS, "Patterns of tags that never move; # stands for digits", NO_ITEMS,
      HARMLESS, SAFE},
-    {"allow", FORM_TEXTS, "Serve only these upstream repositories", NO_ITEMS, ELSE_ALL},
-    {"deny", FORM_TEXTS, "Never serve these upstream repositories", NO_ITEMS, EXPLICIT, KEPT},
+    {"allow", FORM_TEXTS, "Serve only these upstream repositories", NO_ITEMS, ELSE_ALL,
+     GLOBS("allow list", FORM_FOREIGN)},
+    {"deny", FORM_TEXTS, "Never serve these upstream repositories", NO_ITEMS, EXPLICIT, KEPT,
+     GLOBS("deny list", FORM_FOREIGN | FORM_PROTECTS)},
     {"rate", FORM_SIZE, "The download limit, in bytes per second", .usual = "0", HARMLESS},
     {"copies", FORM_NUMBER, "How many nodes store its content", .usual = "2", HARMLESS},
     {"direct", FORM_BOOL, "Set to false to allow its images only through promotions",
@@ -151,10 +180,20 @@ static const struct form_field remote[] = {
     {},
 };
 
+static enum error refuse_member_claim(const char *update, const char *member, struct reason *why)
+{
+    return fail(
+        why, ERROR_INVALID,
+        "without a claim of %s, other members could serve its names: give it one, or lift "
+        "the restriction on purpose with `%s --unset claim=%s` (in the API: ?unset=claims.%s)",
+        member, update, member, member);
+}
+
 static const struct form_field virtual[] = {
     NAME,
     {"members", FORM_TEXTS, "Namespaces and remotes, in order", SAFE},
-    {"claims", FORM_ANY, "The name patterns that each member owns", EXPLICIT, ELSE_ALL},
+    {"claims", FORM_ANY, "The name patterns that each member owns", EXPLICIT, ELSE_ALL,
+     GLOBS("claim", FORM_FOREIGN | FORM_PROTECTS), .refuse_entry = refuse_member_claim},
     {"push", FORM_TEXT, "The member that receives pushes", HARMLESS},
     {"changed", FORM_SHOWN},
     {},
@@ -175,7 +214,8 @@ static const struct form_field mirror[] = {
     {"follow", FORM_TEXT, "The URL of another cluster to follow, instead of a remote", HARMLESS},
     {"credentials", FORM_TEXT,
      "A file in the nodes' remote_credentials with the login for that cluster", HARMLESS},
-    {"repositories", FORM_TEXTS, "Names or patterns at the upstream", SAFE},
+    {"repositories", FORM_TEXTS, "Names or patterns at the upstream", SAFE,
+     GLOBS("mirror", FORM_FOREIGN)},
     {"tags", FORM_OBJECT, "Which tags", mirror_tags, .usual = "{}", EXPLICIT},
     {"platforms", FORM_TEXTS, "Fetch only these platforms: linux/amd64", NO_ITEMS, EXPLICIT,
      ELSE_ALL, .option = "platform"},
@@ -223,7 +263,7 @@ static const struct form_field bucket[] = {
 };
 
 static const struct form_field replication[] = {
-    PATTERN,
+    PATTERN("replication setting", FORM_PROTECTS),
     {"copies", FORM_NUMBER, "How many nodes store each blob", .usual = "3", HARMLESS},
     {"write_quorum", FORM_NUMBER, "How many copies a push waits for", .usual = "2", HARMLESS},
     {"store", FORM_TEXT, "Where content is kept", .usual = "\"disk\"", .words = "disk both bucket",
@@ -232,7 +272,7 @@ static const struct form_field replication[] = {
 };
 
 static const struct form_field quota[] = {
-    PATTERN,
+    PATTERN("quota", FORM_PROTECTS),
     {"max_bytes", FORM_SIZE, "The maximum total size of the repositories: 500GiB"},
     {"max_tags", FORM_NUMBER, "The maximum total number of tags"},
     {},
@@ -248,13 +288,13 @@ static const struct form_field site[] = {
 };
 
 static const struct form_field cache[] = {
-    PATTERN,
+    PATTERN("cache"),
     {"max_bytes", FORM_SIZE, "The size above which images are evicted: 20GiB"},
     {},
 };
 
 static const struct form_field gc[] = {
-    PATTERN,
+    PATTERN("time for untagged images", FORM_PROTECTS),
     {"lease", FORM_DURATION, "How long blobs are kept until their manifest is pushed",
      .usual = "\"1h\""},
     {"untagged", FORM_DURATION, "How long untagged images are kept", .api = "kept",
@@ -277,7 +317,8 @@ static const struct form_field retention_keep[] = {
 
 static const struct form_field retention[] = {
     {"name", FORM_TEXT, "Its name", .api = "retention"},
-    {"repositories", FORM_TEXTS, "Repository patterns: dev/**", SAFE},
+    {"repositories", FORM_TEXTS, "Repository patterns: dev/**", SAFE,
+     GLOBS("retention rule", FORM_PROTECTS)},
     {"tags", FORM_TEXTS, "Tag patterns: pr-*", .usual = "[\"*\"]", ELSE_ALL},
     {"stages", FORM_TEXTS, "The stages that the rule may remove tags from", NO_ITEMS, HARMLESS,
      ELSE_ALL, .option = "stage"},
@@ -303,7 +344,7 @@ static const struct form_field scanner[] = {
     {"database_max_age", FORM_DURATION, "The database age above which an alert is raised",
      .usual = "\"3d\"", HARMLESS},
     {"repositories", FORM_TEXTS, "Scan only these repositories: prod/**", .usual = "[\"**\"]",
-     ELSE_ALL},
+     ELSE_ALL, GLOBS("scanner", FORM_PROTECTS)},
     {"key", FORM_TEXT, "The public Ed25519 key of its workers, as PEM", HARMLESS},
     {},
 };
@@ -311,7 +352,8 @@ static const struct form_field scanner[] = {
 static const struct form_field exception[] = {
     NAME,
     {"vulnerability", FORM_TEXT, "The id of the accepted vulnerability: CVE-2026-1111"},
-    {"repositories", FORM_TEXT, "A pattern of the repositories that images are promoted to"},
+    {"repositories", FORM_TEXT, "A pattern of the repositories that images are promoted to",
+     GLOBS("exception")},
     {"package", FORM_TEXT, "Accept the vulnerability only in this package", ELSE_ALL},
     {"until", FORM_TEXT, "When it expires: 2099-01-31 (at 00:00 UTC) or 2099-01-31T18:00:00Z"},
     {"reason", FORM_TEXT, "Why the vulnerability is acceptable"},
@@ -329,11 +371,11 @@ static const struct form_field webhook[] = {
     {"url_secret", FORM_TEXT, "A file in the nodes' webhook_secrets with the URL, instead of url",
      HARMLESS},
     {"format", FORM_TEXT, "The format of the request body; use slack for Mattermost",
-     .usual = "\"cloudevents\"", .words = "cloudevents docker-registry slack teams json"},
-    {"events", FORM_TEXTS, "Send only these event types: promotion.*", NO_ITEMS, EXPLICIT,
-     ELSE_ALL},
+     .usual = "\"cloudevents\"", .words = "cloudevents docker-registry slack teams json", RESET},
+    {"events", FORM_TEXTS, "Send only these event types: promotion.*", NO_ITEMS, EXPLICIT, ELSE_ALL,
+     RESET},
     {"repositories", FORM_TEXTS, "Send only events about these repositories: prod/**", NO_ITEMS,
-     EXPLICIT, ELSE_ALL},
+     EXPLICIT, ELSE_ALL, RESET, GLOBS("webhook")},
     {"min_severity", FORM_TEXT, "Send vulnerability events only at this severity or higher",
      .words = "critical high medium low unknown"},
     {"registry", FORM_TEXT, "The name that clients pull from: registry.example", HARMLESS},
@@ -349,41 +391,59 @@ static const struct form_field webhook[] = {
 
 /* --- all kinds -------------------------------------------------------------------------------- */
 
+#define FORCIBLE .in_requests = WORDS("force")
 #define GC_PART(...)                                                                               \
-    "How long unused content and history are kept", gc, (const char *const[]){__VA_ARGS__, NULL},  \
-        .may_lack_name = true
+    "How long unused content and history are kept", gc, WORDS(__VA_ARGS__), .may_lack_name = true
 
-const struct form_kind form_kinds[] = {
-    {"directory", "directories", "An LDAP directory whose users may log in", directory},
-    {"issuer", "issuers", "An issuer of tokens or certificates", issuer},
-    {"user", "users", "A user's permissions", account},
-    {"link", "links", "A user who comes from a directory or an issuer", user_link},
-    {"robot", "robots", "An account for a program", account},
-    {"trust", "trust", "A rule that lets jobs log in with their own tokens", trust},
-    {"group", "groups", "A group of users", group},
-    {"everybody", "everybody", "The permissions of anonymous clients", everybody,
-     .always = "{\"name\": \"anonymous\"}"},
-    {"remote", "remotes", "Another registry, whose images are served and cached", remote},
-    {"virtual", "virtuals", "One name for the repositories of several members", virtual},
-    {"site", "sites", "The standby site, or settings for the active site", site},
-    {"pipeline", "pipelines", "Stages, and the gates between them", form_pipeline_fields,
-     .is_verbatim = true},
-    {"bucket", "buckets", "An S3-compatible bucket for content; a cluster has at most one", bucket},
-    {"replication", "copies", "How many nodes store each blob", replication, .always = "{}",
-     .may_lack_name = true},
-    {"quota", "quotas", "A limit on the size and the tags of repositories", quota},
-    {"gc", "leases", GC_PART("lease"), .always = "{\"lease\": \"1h\"}"},
-    {"gc", "untagged", GC_PART("kept", "repositories")},
-    {"gc", "history", GC_PART("audit", "tag_history", "promotions"), .always = "{}"},
-    {"cache", "caches", "Repositories for build caches, whose content can be rebuilt", cache},
-    {"mirror", "mirrors", "A schedule for fetching images of another registry", mirror},
-    {"retention", "retention", "A rule for the tags to keep", retention},
-    {"scanner", "scanners", "An account that scans images; its pulls are not recorded as usage",
-     scanner},
-    {"exception", "exceptions", "A vulnerability that is accepted for a limited time", exception},
-    {"signing-key", "signing-keys", "Another cluster whose exports are trusted", signing_key},
-    {"webhook", "webhooks", "A receiver that events are sent to", webhook},
-    {},
+const struct form_kind form_kinds[KINDS + 1] = {
+    [KIND_DIRECTORY] = {"directory", "directories", "An LDAP directory whose users may log in",
+                        directory},
+    [KIND_ISSUER] = {"issuer", "issuers", "An issuer of tokens or certificates", issuer},
+    [KIND_USER] = {"user", "users", "A user's permissions", user, .in_requests = WORDS("password")},
+    [KIND_LINK] = {"link", "links", "A user who comes from a directory or an issuer", user_link,
+                   .in_requests = WORDS("id")},
+    [KIND_ROBOT] = {"robot", "robots", "An account for a program", robot,
+                    .in_requests = WORDS("expires")},
+    [KIND_TRUST] = {"trust", "trust", "A rule that lets jobs log in with their own tokens", trust,
+                    .one = "trust rule"},
+    [KIND_GROUP] = {"group", "groups", "A group of users", group,
+                    .in_requests = WORDS("add_members", "remove_members")},
+    [KIND_EVERYBODY] = {"everybody", "everybody", "The permissions of anonymous clients", everybody,
+                        .always = "{\"name\": \"anonymous\"}", .one = "rights of everybody"},
+    [KIND_REMOTE] = {"remote", "remotes", "Another registry, whose images are served and cached",
+                     remote},
+    [KIND_VIRTUAL] = {"virtual", "virtuals", "One name for the repositories of several members",
+                      virtual, .one = "virtual repository"},
+    [KIND_SITE] = {"site", "sites", "The standby site, or settings for the active site", site},
+    [KIND_PIPELINE] = {"pipeline", "pipelines", "Stages, and the gates between them",
+                       form_pipeline_fields, .is_verbatim = true},
+    [KIND_BUCKET] = {"bucket", "buckets",
+                     "An S3-compatible bucket for content; a cluster has at most one", bucket,
+                     FORCIBLE, .is_single = true},
+    [KIND_COPIES] = {"replication", "copies", "How many nodes store each blob", replication,
+                     .always = "{}", .one = "number of copies", FORCIBLE, .may_lack_name = true},
+    [KIND_QUOTA] = {"quota", "quotas", "A limit on the size and the tags of repositories", quota,
+                    FORCIBLE},
+    [KIND_GC_GRACE] = {"gc", "leases", GC_PART("lease"), .always = "{\"lease\": \"1h\"}",
+                       .one = "lease"},
+    [KIND_GC_UNTAGGED] = {"gc", "untagged", GC_PART("kept", "repositories"),
+                          .one = "time for untagged images"},
+    [KIND_GC_HISTORY] = {"gc", "history", GC_PART("audit", "tag_history", "promotions"),
+                         .always = "{}", .one = "times for the history"},
+    [KIND_CACHE] = {"cache", "caches",
+                    "Repositories for build caches, whose content can be rebuilt", cache, FORCIBLE},
+    [KIND_MIRROR] = {"mirror", "mirrors", "A schedule for fetching images of another registry",
+                     mirror},
+    [KIND_RETENTION] = {"retention", "retention", "A rule for the tags to keep", retention,
+                        .one = "retention rule"},
+    [KIND_SCANNER] = {"scanner", "scanners",
+                      "An account that scans images; its pulls are not recorded as usage", scanner},
+    [KIND_EXCEPTION] = {"exception", "exceptions",
+                        "A vulnerability that is accepted for a limited time", exception},
+    [KIND_SIGNING_KEY] = {"signing-key", "signing-keys",
+                          "Another cluster whose exports are trusted", signing_key,
+                          .one = "signing key"},
+    [KIND_WEBHOOK] = {"webhook", "webhooks", "A receiver that events are sent to", webhook},
 };
 
 const struct form_kind *form_kind_find(const char *word)
@@ -394,4 +454,15 @@ const struct form_kind *form_kind_find(const char *word)
         }
     }
     return NULL;
+}
+
+const char *form_kind_one(const struct form_kind *kind)
+{
+    return kind->one != NULL ? kind->one : kind->noun;
+}
+
+bool form_kind_has(const struct form_kind *kind, const struct form_field *field)
+{
+    return field->reach != FORM_REACH_LOCAL &&
+           (kind->part == NULL || name_is_listed(form_api_name(field), kind->part));
 }

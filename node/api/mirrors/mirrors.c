@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "node/api/mirrors/settings.h"
 #include "node/api/operation.h"
+#include "node/api/setting.h"
 #include "node/core/log_time.h"
 #include "node/core/worker.h"
 #include "promotion/holds/followed_holds.h"
@@ -124,7 +125,7 @@ static enum error mirror_list(struct api_call *call)
     return OK;
 }
 
-json_t *mirrors_export(struct catalog_txn *txn)
+static json_t *mirrors_export(struct catalog_txn *txn)
 {
     json_t *list = json_array();
     struct mirror_record mirror;
@@ -227,7 +228,7 @@ static enum error put_remote_first(struct api_call *call, const struct mirror_bo
     return error;
 }
 
-enum error mirror_put(struct api_call *call)
+static enum error mirror_put(struct api_call *call)
 {
     const json_t *remote =
         api_in_same_files(call, "remotes", json_member_bytes(call->body, "remote"));
@@ -246,7 +247,7 @@ enum error mirror_put(struct api_call *call)
     return error;
 }
 
-enum error mirror_delete(struct api_call *call)
+static enum error mirror_delete(struct api_call *call)
 {
     command_mirror_delete(call->command, call->id, call->actor, call->name);
     return OK;
@@ -258,12 +259,15 @@ static enum error mirror_run(struct api_call *call)
     return OK;
 }
 
+const struct setting_handler mirror_handler = {&form_kinds[KIND_MIRROR], mirrors_export, mirror_put,
+                                               mirror_delete};
+
 const struct route routes_mirrors[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/mirrors", ACCESS_ADMIN, .view = mirror_list),
     API_ROUTE(HTTP_GET_, "/api/v1/mirrors/{mirror}", ACCESS_ADMIN, .view = mirror_show),
     API_ROUTE(HTTP_PUT_, "/api/v1/mirrors/{mirror}", ACCESS_ADMIN, .body = API_BODY_JSON,
-              .patterns = "mirrors", .stored = mirrors_export, .change = mirror_put,
-              .waits_for_all = true, .view = mirror_show),
+              .setting = &mirror_handler, .change = mirror_put, .waits_for_all = true,
+              .view = mirror_show),
     API_ROUTE(HTTP_DELETE_, "/api/v1/mirrors/{mirror}", ACCESS_ADMIN, .change = mirror_delete,
               .waits_for_all = true),
     API_ROUTE(HTTP_POST_, "/api/v1/mirrors/{mirror}/run", ACCESS_ADMIN, .change = mirror_run,

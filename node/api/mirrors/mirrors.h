@@ -1,7 +1,6 @@
 #ifndef NODE_API_MIRRORS_MIRRORS_H
 #define NODE_API_MIRRORS_MIRRORS_H
 
-#include "base/error.h"
 #include "node/core/route.h"
 
 #include <jansson.h>
@@ -21,16 +20,12 @@
  * "complete" is a time: the mirror has everything it selects that the registry had then. "waits" is
  * present while the mirror does not look for news, because its remote is "frozen" or "offline". */
 extern const struct route routes_mirrors[];
+extern const struct setting_handler mirror_handler;
 
-struct api_call;
 struct catalog_txn;
 
-/* For files of settings (node/api/config/kinds.h). */
-json_t *mirrors_export(struct catalog_txn *txn);
 /* A copy of the settings, which the caller owns, with the remotes that they omit although a mirror
  * follows another cluster by them. */
 json_t *mirrors_with_remotes(struct catalog_txn *txn, const json_t *settings);
-enum error mirror_put(struct api_call *call);
-enum error mirror_delete(struct api_call *call);
 
 #endif

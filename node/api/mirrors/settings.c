@@ -7,6 +7,7 @@
 #include "base/text/duration.h"
 #include "node/api/json_body.h"
 #include "node/api/remotes/settings.h"
+#include "node/api/setting.h"
 #include "store/catalog/mirrors/mirrors.h"
 #include "store/catalog/remotes/mirror_settings.h"
 #include "store/catalog/remotes/remote_settings.h"
@@ -227,15 +228,10 @@ static enum error read_settings(struct catalog_txn *txn, struct bytes remote, co
 
 static enum error check_members(struct bytes name, const json_t *body, struct reason *why)
 {
-    /* "mirror" is the name in files; GET adds "state" to the settings. */
-    static const char *const allowed[] = {"name",   "mirror", "state",       "remote",
-                                          "follow", "every",  "credentials", "repositories",
-                                          "tags",   "budget", "platforms",   NULL};
-    static const char *const of_tags[] = {"match", "deny", "from", "newest", NULL};
     static const char *const texts[] = {"mirror", "remote", "follow", "credentials"};
     const json_t *tags = json_object_get(body, "tags");
     struct bytes text = BYTES_NONE;
-    enum error error = document_check_members(body, PLACE, allowed, NULL, why);
+    enum error error = setting_check_members(KIND_MIRROR, body, PLACE, why);
 
     for (size_t i = 0; i < sizeof texts / sizeof texts[0] && error == OK; i++) {
         error = document_text(body, PLACE, texts[i], &text, why);
@@ -247,7 +243,7 @@ static enum error check_members(struct bytes name, const json_t *body, struct re
                     BYTES_ARG(name), BYTES_ARG(bytes_slice(text, 0, 64)));
     }
     return error == OK && json_is_object(tags)
-               ? document_check_members(tags, "tags", of_tags, NULL, why)
+               ? setting_check_inner(KIND_MIRROR, body, "tags", "tags", why)
                : error;
 }
 

@@ -13,6 +13,7 @@
 #include "node/api/promotion/excerpts.h"
 #include "node/api/promotion/visible.h"
 #include "node/api/readable.h"
+#include "node/api/setting.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "node/http/response.h"
@@ -326,7 +327,7 @@ enum error pipeline_delete(struct api_call *call)
 
 /* --- files of settings ------------------------------------------------------------------------ */
 
-json_t *pipelines_export(struct catalog_txn *txn)
+static json_t *pipelines_export(struct catalog_txn *txn)
 {
     json_t *list = json_array();
     struct policy_record policy;
@@ -344,10 +345,13 @@ json_t *pipelines_export(struct catalog_txn *txn)
     return list;
 }
 
-void pipeline_conceal(struct catalog_txn *txn, struct bytes name, json_t *object)
+static void pipeline_conceal(struct catalog_txn *txn, struct bytes name, json_t *object)
 {
     json_t *stored = stored_document(txn, name);
 
     gate_urls_hide(object, stored);
     json_decref(stored);
 }
+
+const struct setting_handler pipeline_handler = {&form_kinds[KIND_PIPELINE], pipelines_export,
+                                                 pipeline_put, .conceal = pipeline_conceal};

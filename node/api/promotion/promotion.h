@@ -78,6 +78,7 @@ extern const struct route routes_webhook[];
  *                                          "digest"}]}; 201
  *   GET    /api/v1/candidates/{candidate}  ?pipeline=: with its images in each stage */
 extern const struct route routes_candidates[];
+extern const struct setting_handler pipeline_handler;
 
 /* --- steps of routes_promotion (node/api/operation.h) ----------------------------------------- */
 
@@ -88,9 +89,6 @@ enum error pipeline_check_name(struct api_call *call);
 enum error pipeline_put(struct api_call *call); /* Also for `caisson apply`. */
 enum error pipeline_put_view(struct api_call *call);
 enum error pipeline_delete(struct api_call *call);
-/* For files of settings (node/api/config/kinds.h). */
-json_t *pipelines_export(struct catalog_txn *txn);
-void pipeline_conceal(struct catalog_txn *txn, struct bytes name, json_t *object);
 enum error policy_change_get(struct api_call *call);
 enum error policy_change_check_name(struct api_call *call);
 enum error policy_change_post(struct api_call *call);

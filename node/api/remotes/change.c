@@ -7,6 +7,7 @@
 #include "node/api/operation.h"
 #include "node/api/remotes/remotes.h"
 #include "node/api/remotes/settings.h"
+#include "node/api/setting.h"
 #include "node/http/exchange.h"
 #include "store/catalog/cached/blocked.h"
 #include "store/catalog/cached/remote_commands.h"
@@ -47,7 +48,7 @@ enum error remote_delete(struct api_call *call)
     return OK;
 }
 
-json_t *remotes_export(struct catalog_txn *txn)
+static json_t *remotes_export(struct catalog_txn *txn)
 {
     json_t *list = json_array();
     struct remote_record remote;
@@ -111,3 +112,6 @@ enum error remote_unblock(struct api_call *call)
 {
     return write_drop(call, exchange_parameter(call->exchange, "digest"), true);
 }
+
+const struct setting_handler remote_handler = {&form_kinds[KIND_REMOTE], remotes_export, remote_put,
+                                               remote_delete, .has_more = remote_delete_has_more};

@@ -4,8 +4,6 @@
 #include "base/error.h"
 #include "node/core/route.h"
 
-#include <jansson.h>
-
 /* Remotes: other registries that this cluster caches. The table ends with a row of zeros.
  *
  *   GET    /api/v1/remotes                   {"remotes": [REMOTE]}
@@ -41,19 +39,17 @@ extern const struct route routes_health_of_peers[];
 void wanted_get_for_peer(struct exchange *exchange);
 
 struct api_call;
-struct catalog_txn;
 struct remote_record;
 
 /* --- change.c: the steps that change remotes -------------------------------------------------- */
 
+extern const struct setting_handler remote_handler;
 enum error remote_put(struct api_call *call);
 enum error remote_delete(struct api_call *call);
 enum error remote_freeze(struct api_call *call);
 enum error remote_thaw(struct api_call *call);
 enum error remote_block(struct api_call *call);
 enum error remote_unblock(struct api_call *call);
-/* For files of settings (node/api/config/kinds.h). */
-json_t *remotes_export(struct catalog_txn *txn);
 
 /* --- show.c ----------------------------------------------------------------------------------- */
 

@@ -7,6 +7,7 @@
 #include "base/text/document.h"
 #include "base/text/duration.h"
 #include "node/api/json_body.h"
+#include "node/api/setting.h"
 #include "node/remotes/upstream/location.h"
 #include "node/remotes/upstream/presets.h"
 #include "store/catalog/remotes/remote_settings.h"
@@ -74,7 +75,6 @@ static enum error take_size(const json_t *object, const char *key, json_t *out, 
 
 static enum error take_keep(const json_t *body, json_t *out, struct reason *why)
 {
-    static const char *const allowed[] = {"unused", "bytes", "gone", NULL};
     const json_t *keep = json_object_get(body, "keep");
     json_t *stored;
     enum error error;
@@ -82,7 +82,7 @@ static enum error take_keep(const json_t *body, json_t *out, struct reason *why)
     if (keep == NULL || json_is_null(keep)) {
         return OK;
     }
-    error = document_check_members(keep, "keep", allowed, NULL, why);
+    error = setting_check_inner(KIND_REMOTE, body, "keep", "keep", why);
     if (error != OK) {
         return error;
     }
@@ -287,14 +287,9 @@ static enum error write_stored(struct catalog_txn *txn, struct bytes name, const
 enum error remote_body_read(struct catalog_txn *txn, struct bytes name, const json_t *body,
                             struct buffer *out, struct reason *why)
 {
-    /* "remote" is the name in files; GET adds "state" to the settings. */
-    static const char *const allowed[] = {
-        "name",        "remote",     "state",  "upstream", "preset", "serves",
-        "credentials", "auth_hosts", "fresh",  "fixed",    "allow",  "deny",
-        "rate",        "copies",     "direct", "offline",  "keep",   NULL};
     struct bytes remote = json_member_bytes(body, "remote");
     json_t *stored;
-    enum error error = document_check_members(body, PLACE, allowed, NULL, why);
+    enum error error = setting_check_members(KIND_REMOTE, body, PLACE, why);
 
     error = error != OK ? error : json_body_check_name(body, PLACE, name, why);
     if (error == OK && json_object_get(body, "remote") != NULL && !bytes_equal(remote, name)) {

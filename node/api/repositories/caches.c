@@ -7,6 +7,7 @@
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
 #include "node/api/pattern.h"
+#include "node/api/setting.h"
 #include "node/http/dry_run.h"
 #include "store/catalog/cached/cache_commands.h"
 #include "store/catalog/content/caches.h"
@@ -41,7 +42,7 @@ static enum error cache_list(struct api_call *call)
     return OK;
 }
 
-json_t *caches_export(struct catalog_txn *txn)
+static json_t *caches_export(struct catalog_txn *txn)
 {
     json_t *list = json_array();
     struct quota quota;
@@ -112,13 +113,12 @@ static void warn_of_matches(struct api_call *call, struct bytes glob, struct rea
     json_decref(fields);
 }
 
-enum error cache_put(struct api_call *call)
+static enum error cache_put(struct api_call *call)
 {
-    static const char *const allowed[] = {"repositories", "max_bytes", NULL};
     struct reason warning = {""};
     struct bytes glob = BYTES_NONE;
     int64_t max_bytes = 0;
-    enum error error = json_body_check_forcible(call, PLACE, allowed);
+    enum error error = setting_check_call(KIND_CACHE, call, PLACE);
 
     error = error != OK ? error : repositories_read(call, PLACE, &glob);
     error = error != OK ? error
@@ -142,7 +142,7 @@ enum error cache_put(struct api_call *call)
     return error;
 }
 
-enum error cache_delete(struct api_call *call)
+static enum error cache_delete(struct api_call *call)
 {
     struct bytes glob = repositories_named(call);
 
@@ -158,10 +158,13 @@ enum error cache_delete(struct api_call *call)
     return OK;
 }
 
+const struct setting_handler cache_handler = {&form_kinds[KIND_CACHE], caches_export, cache_put,
+                                              cache_delete};
+
 const struct route routes_caches[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/caches", ACCESS_ADMIN, .view = cache_list),
     API_ROUTE(HTTP_PUT_, "/api/v1/caches", ACCESS_ADMIN, .body = API_BODY_JSON,
-              .patterns = "caches", .change = cache_put),
+              .setting = &cache_handler, .change = cache_put),
     API_ROUTE(HTTP_DELETE_, "/api/v1/caches", ACCESS_ADMIN, .change = cache_delete),
     {},
 };

@@ -11,6 +11,7 @@
 #include "node/api/retention/preview.h"
 #include "node/api/retention/preview_batch.h"
 #include "node/api/retention/rule_body.h"
+#include "node/api/setting.h"
 #include "node/content/upkeep/retention_job.h"
 #include "node/content/upkeep/upkeep.h"
 #include "node/core/deletion_time.h"
@@ -69,7 +70,7 @@ static enum error rule_list(struct api_call *call)
 }
 
 /* With each time in one unit, as in other files. */
-json_t *retention_rules_export(struct catalog_txn *txn)
+static json_t *retention_rules_export(struct catalog_txn *txn)
 {
     json_t *list = json_array();
     struct retention_rule rule;
@@ -143,7 +144,7 @@ static enum error read_rule(struct api_call *call, struct bytes name, struct rul
     return error != OK ? error : check_rule(call, &out->rule);
 }
 
-enum error retention_rule_put(struct api_call *call)
+static enum error retention_rule_put(struct api_call *call)
 {
     struct rule_body body = {.rule = {.newest = 0}};
     enum error error;
@@ -159,7 +160,7 @@ enum error retention_rule_put(struct api_call *call)
     return error;
 }
 
-enum error retention_rule_delete(struct api_call *call)
+static enum error retention_rule_delete(struct api_call *call)
 {
     command_retention_rule_delete(call->command, call->id, call->actor, call->name);
     return OK;
@@ -510,13 +511,15 @@ static void explain_start(struct api_call *call)
     exchange_in_background(call->exchange, explain_run, explain_done);
 }
 
+const struct setting_handler retention_handler = {
+    &form_kinds[KIND_RETENTION], retention_rules_export, retention_rule_put, retention_rule_delete};
+
 const struct route routes_retention[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/retention", ACCESS_ADMIN, .view = rule_list),
     API_ROUTE(HTTP_GET_, "/api/v1/retention/{retention}", ACCESS_ADMIN, .view = rule_show),
     API_ROUTE(HTTP_PUT_, "/api/v1/retention/{retention}", ACCESS_ADMIN, .body = API_BODY_JSON,
-              .patterns = "retention", .stored = retention_rules_export,
-              .change = retention_rule_put, .view = rule_show, .then = count_removals,
-              .reads_first = true, .state_size = sizeof(struct previewing),
+              .setting = &retention_handler, .change = retention_rule_put, .view = rule_show,
+              .then = count_removals, .reads_first = true, .state_size = sizeof(struct previewing),
               .state_release = previewing_release),
     API_ROUTE(HTTP_DELETE_, "/api/v1/retention/{retention}", ACCESS_ADMIN,
               .change = retention_rule_delete),

@@ -1,10 +1,7 @@
 #ifndef NODE_API_RETENTION_RETENTION_H
 #define NODE_API_RETENTION_RETENTION_H
 
-#include "base/error.h"
 #include "node/core/route.h"
-
-#include <jansson.h>
 
 /* Retention rules. The tables end with a row of zeros.
  *
@@ -46,13 +43,6 @@ extern const struct route routes_tag_expiries[];
  *   GET  /api/v1/untagged  ?repository=: {"untagged": [{"repository", "digest", "since", "size",
  *                          "media_type", "until"}]} */
 extern const struct route routes_undelete[];
-
-struct api_call;
-struct catalog_txn;
-
-/* For files of settings (node/api/config/kinds.h). */
-json_t *retention_rules_export(struct catalog_txn *txn);
-enum error retention_rule_put(struct api_call *call);
-enum error retention_rule_delete(struct api_call *call);
+extern const struct setting_handler retention_handler;
 
 #endif

@@ -8,6 +8,7 @@
 #include "base/text/duration.h"
 #include "base/text/user_value.h"
 #include "node/api/pattern.h"
+#include "node/api/setting.h"
 #include "promotion/retention/batch.h"
 #include "store/catalog/content/artifact_kind.h"
 #include "store/catalog/content/collection.h"
@@ -103,8 +104,6 @@ static enum error read_time(const json_t *object, const char *place, const char 
  * repository that had no pushes for a while. */
 static enum error read_keep(const json_t *body, struct retention_rule *rule, struct reason *why)
 {
-    static const char *const allowed[] = {"newest", "images", "versions", "within",
-                                          "pulled", "all",    NULL};
     static const char place[] = PLACE ": keep";
     const json_t *keep = json_object_get(body, "keep");
     enum error error;
@@ -122,7 +121,7 @@ static enum error read_keep(const json_t *body, struct retention_rule *rule, str
                     "%s: newest counts tags and images counts images: specify only one of them",
                     place);
     }
-    error = document_check_members(keep, place, allowed, NULL, why);
+    error = setting_check_inner(KIND_RETENTION, body, "keep", place, why);
     error = error != OK ? error : document_bool(keep, place, "all", &rule->keeps_all, why);
     error = error != OK ? error
                         : document_number(keep, place, rule->counts_images ? "images" : "newest", 0,
@@ -151,11 +150,8 @@ static enum error check_name(struct bytes name, const json_t *body, struct reaso
 enum error rule_body_read(struct bytes name, const json_t *body, struct rule_body *out,
                           struct reason *why)
 {
-    static const char *const allowed[] = {"retention", "repositories", "tags", "stages",
-                                          "kinds",     "keep",         "undo", "changed",
-                                          "removes",   "unranked",     "by",   NULL};
     const json_t *kinds = json_object_get(body, "kinds");
-    enum error error = document_check_members(body, PLACE, allowed, NULL, why);
+    enum error error = setting_check_members(KIND_RETENTION, body, PLACE, why);
 
     buffer_init(&out->repositories, LIST_SIZE);
     buffer_init(&out->tags, LIST_SIZE);

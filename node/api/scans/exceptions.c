@@ -9,6 +9,7 @@
 #include "node/api/pattern_matches.h"
 #include "node/api/readable.h"
 #include "node/api/scans/exception_reach.h"
+#include "node/api/setting.h"
 #include "node/core/log_time.h"
 #include "node/http/exchange.h"
 #include "node/http/key_limits.h"
@@ -52,7 +53,7 @@ static json_t *exception_json(const struct api_call *call, const struct exceptio
     return object;
 }
 
-json_t *exceptions_export(struct catalog_txn *txn)
+static json_t *exceptions_export(struct catalog_txn *txn)
 {
     struct exception_record exception;
     json_t *list = json_array();
@@ -171,12 +172,9 @@ struct put_body {
 static enum error body_read(struct bytes name, const json_t *body, struct put_body *out,
                             struct reason *why)
 {
-    static const char *const allowed[] = {
-        "name", "vulnerability", "repositories", "package", "until", "reason", NULL};
-    static const char *const only_shown[] = {"author", "changed", "state", NULL};
     struct exception_record *record = &out->record;
     struct bytes id = BYTES_LITERAL(""), until = BYTES_LITERAL("");
-    enum error error = document_check_members(body, PLACE, allowed, only_shown, why);
+    enum error error = setting_check_members(KIND_EXCEPTION, body, PLACE, why);
 
     *record = (struct exception_record){.name = name, .package = BYTES_LITERAL("")};
     error = error != OK ? error : json_body_check_name(body, PLACE, name, why);
@@ -210,7 +208,7 @@ enum error exception_lint(const json_t *object, struct reason *why)
     return body_read(json_member_bytes(object, "name"), object, &body, why);
 }
 
-enum error exception_put(struct api_call *call)
+static enum error exception_put(struct api_call *call)
 {
     struct put_body body;
     enum error error = body_read(call->name, call->body, &body, call->why);
@@ -300,19 +298,22 @@ static enum error put_and_warn(struct api_call *call)
     return OK;
 }
 
-enum error exception_delete(struct api_call *call)
+static enum error exception_delete(struct api_call *call)
 {
     command_exception_delete(call->command, call->id, call->actor, call->name);
     return OK;
 }
+
+const struct setting_handler exception_handler = {&form_kinds[KIND_EXCEPTION], exceptions_export,
+                                                  exception_put, exception_delete};
 
 const struct route routes_exceptions[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/exceptions", ACCESS_LOGIN, .view = exception_list,
               .is_long = true),
     API_ROUTE(HTTP_GET_, "/api/v1/exceptions/{exception}", ACCESS_LOGIN, .view = exception_show),
     API_ROUTE(HTTP_PUT_, "/api/v1/exceptions/{exception}", ACCESS_ADMIN, .body = API_BODY_JSON,
-              .patterns = "exceptions", .stored = exceptions_export, .reads_first = true,
-              .change = put_and_warn, .view = exception_show),
+              .setting = &exception_handler, .reads_first = true, .change = put_and_warn,
+              .view = exception_show),
     API_ROUTE(HTTP_DELETE_, "/api/v1/exceptions/{exception}", ACCESS_ADMIN,
               .change = exception_delete),
     {},

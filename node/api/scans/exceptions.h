@@ -11,13 +11,9 @@
  * see all of them, and other users see those that concern a repository that they may pull from. */
 extern const struct route routes_exceptions[];
 
-struct api_call;
 struct catalog_txn;
 
-/* For files of settings (node/api/config/kinds.h). */
-json_t *exceptions_export(struct catalog_txn *txn);
-enum error exception_put(struct api_call *call);
-enum error exception_delete(struct api_call *call);
+extern const struct setting_handler exception_handler;
 /* For `caisson config lint`: the errors of exception_put(), without a cluster. */
 enum error exception_lint(const json_t *object, struct reason *why);
 /* If an exception of a file has expired at now_ms, appends a warning in the form of

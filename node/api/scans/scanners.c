@@ -7,6 +7,7 @@
 #include "base/text/document.h"
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
+#include "node/api/setting.h"
 #include "node/http/exchange.h"
 #include "promotion/evidence/signature.h"
 #include "store/catalog/access/rights.h"
@@ -27,7 +28,7 @@ static json_t *scanner_json(const struct scanner_record *record)
     return object;
 }
 
-json_t *scanners_export(struct catalog_txn *txn)
+static json_t *scanners_export(struct catalog_txn *txn)
 {
     json_t *list = json_array();
     struct scanner_record record;
@@ -110,11 +111,8 @@ static enum error take_repositories(const json_t *body, struct put_body *out, st
 
 static enum error take_values(const json_t *body, struct scanner_record *record, struct reason *why)
 {
-    static const char *const allowed[] = {"name",          "tool",     "key",
-                                          "repositories",  "database", "database_max_age",
-                                          "java_database", NULL};
     size_t tool = 0;
-    enum error error = document_check_members(body, PLACE, allowed, NULL, why);
+    enum error error = setting_check_members(KIND_SCANNER, body, PLACE, why);
 
     error = error != OK ? error : json_body_check_name(body, PLACE, record->name, why);
     if (error == OK && json_object_get(body, "tool") != NULL) {
@@ -162,7 +160,7 @@ enum error scanner_lint(const json_t *object, struct reason *why)
     return error;
 }
 
-enum error scanner_put(struct api_call *call)
+static enum error scanner_put(struct api_call *call)
 {
     struct put_body body;
     enum error error = body_read(call->name, call->body, &body, call->why);
@@ -178,18 +176,21 @@ enum error scanner_put(struct api_call *call)
     return error;
 }
 
-enum error scanner_delete(struct api_call *call)
+static enum error scanner_delete(struct api_call *call)
 {
     command_scanner_set(call->command, call->id, call->actor, call->name, false);
     return OK;
 }
 
+const struct setting_handler scanner_handler = {&form_kinds[KIND_SCANNER], scanners_export,
+                                                scanner_put, scanner_delete,
+                                                .has_more = scanner_set_has_more};
+
 const struct route routes_scanners[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/scanners", ACCESS_ADMIN, .view = scanner_list),
     API_ROUTE(HTTP_GET_, "/api/v1/scanners/{account}", ACCESS_LOGIN, .view = scanner_show),
     API_ROUTE(HTTP_PUT_, "/api/v1/scanners/{account}", ACCESS_ADMIN, .body = API_BODY_JSON,
-              .patterns = "scanners", .stored = scanners_export, .change = scanner_put,
-              .waits_for_all = true),
+              .setting = &scanner_handler, .change = scanner_put, .waits_for_all = true),
     API_ROUTE(HTTP_DELETE_, "/api/v1/scanners/{account}", ACCESS_ADMIN, .change = scanner_delete,
               .has_more = scanner_set_has_more, .waits_for_all = true),
     {},

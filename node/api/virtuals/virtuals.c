@@ -7,6 +7,7 @@
 #include "base/text/document.h"
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
+#include "node/api/setting.h"
 #include "node/http/exchange.h"
 #include "store/catalog/name.h"
 #include "store/catalog/stamps.h"
@@ -62,7 +63,7 @@ static enum error virtual_list(struct api_call *call)
     return OK;
 }
 
-json_t *virtuals_export(struct catalog_txn *txn)
+static json_t *virtuals_export(struct catalog_txn *txn)
 {
     json_t *list = json_array();
     struct virtual_record record;
@@ -177,9 +178,8 @@ static enum error check_claims(const json_t *members, const json_t *claims, stru
 
 static enum error check_body(struct bytes virtual_name, const json_t *body, struct reason *why)
 {
-    static const char *const allowed[] = {"name", "members", "claims", "push", "changed", NULL};
     const json_t *members = json_object_get(body, "members");
-    enum error error = document_check_members(body, PLACE, allowed, NULL, why);
+    enum error error = setting_check_members(KIND_VIRTUAL, body, PLACE, why);
     struct bytes push = BYTES_NONE;
 
     error = error != OK ? error : json_body_check_name(body, PLACE, virtual_name, why);
@@ -191,7 +191,7 @@ static enum error check_body(struct bytes virtual_name, const json_t *body, stru
     return error != OK ? error : check_claims(members, json_object_get(body, "claims"), why);
 }
 
-enum error virtual_put(struct api_call *call)
+static enum error virtual_put(struct api_call *call)
 {
     enum error error = check_body(call->name, call->body, call->why);
 
@@ -201,18 +201,22 @@ enum error virtual_put(struct api_call *call)
     return error;
 }
 
-enum error virtual_delete(struct api_call *call)
+static enum error virtual_delete(struct api_call *call)
 {
     command_virtual_delete(call->command, call->id, call->actor, call->name);
     return OK;
 }
 
+const struct setting_handler virtual_handler = {&form_kinds[KIND_VIRTUAL], virtuals_export,
+                                                virtual_put, virtual_delete,
+                                                .has_more = virtual_delete_has_more};
+
 const struct route routes_virtuals[] = {
     API_ROUTE(HTTP_GET_, "/api/v1/virtuals", ACCESS_ADMIN, .view = virtual_list),
     API_ROUTE(HTTP_GET_, "/api/v1/virtuals/{virtual}", ACCESS_ADMIN, .view = virtual_show),
     API_ROUTE(HTTP_PUT_, "/api/v1/virtuals/{virtual}", ACCESS_ADMIN, .body = API_BODY_JSON,
-              .patterns = "virtuals", .stored = virtuals_export, .change = virtual_put,
-              .waits_for_all = true, .view = virtual_show),
+              .setting = &virtual_handler, .change = virtual_put, .waits_for_all = true,
+              .view = virtual_show),
     API_ROUTE(HTTP_DELETE_, "/api/v1/virtuals/{virtual}", ACCESS_ADMIN, .change = virtual_delete,
               .has_more = virtual_delete_has_more, .waits_for_all = true),
     API_ROUTE(HTTP_GET_, "/api/v1/virtuals/{virtual}/explain", ACCESS_LOGIN,

@@ -4,8 +4,6 @@
 #include "base/error.h"
 #include "node/core/route.h"
 
-#include <jansson.h>
-
 /* Virtual repositories: one name for several members. The table ends with a row of zeros.
  *
  *   GET    /api/v1/virtuals                    {"virtuals": [VIRTUAL]}
@@ -24,14 +22,10 @@
 extern const struct route routes_virtuals[];
 
 struct api_call;
-struct catalog_txn;
 
 /* In explain.c. */
 enum error virtual_explain(struct api_call *call);
 
-/* For files of settings (node/api/config/kinds.h). */
-json_t *virtuals_export(struct catalog_txn *txn);
-enum error virtual_put(struct api_call *call);
-enum error virtual_delete(struct api_call *call);
+extern const struct setting_handler virtual_handler;
 
 #endif

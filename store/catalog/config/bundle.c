@@ -25,7 +25,7 @@ constexpr size_t LEAVERS_SIZE = (size_t)BUNDLE_MAX * GROUPS_OF_MAX * 512; /* Mor
 
 /* All commands that change settings. Each of them invalidates bundles made from an earlier view;
  * those with is_carried may be in a bundle. Every kind of setting that files can have
- * (node/api/config/kinds.c) needs its commands here. */
+ * (node/api/setting.h) needs its commands here. */
 static const struct {
     enum command_kind kind;
     bool is_carried;

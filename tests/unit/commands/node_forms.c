@@ -2,7 +2,6 @@
 
 #include "base/json.h"
 #include "base/text/field_name.h"
-#include "node/api/config/kinds.h"
 #include "node/api/forms/form.h"
 #include "promotion/gates/gate_kinds.h"
 #include "promotion/pipelines/pipeline_parse.h"
@@ -11,19 +10,6 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
-
-static void test_forms__every_kind_of_settings_has_one(void **)
-{
-    size_t n = 0;
-
-    FORM_KIND_FOR_EACH (kind) {
-        assert_true(n < setting_kinds_n);
-        assert_string_equal(kind->list, setting_kinds[n].name);
-        assert_string_equal(form_api_name(kind->fields), setting_kinds[n].key);
-        n++;
-    }
-    assert_int_equal(n, setting_kinds_n);
-}
 
 static void test_forms__gates_have_the_fields_of_their_parsers(void **)
 {
@@ -323,7 +309,6 @@ static void test_forms__untyped_lists_take_one_text(void **)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_forms__every_kind_of_settings_has_one),
         cmocka_unit_test(test_forms__gates_have_the_fields_of_their_parsers),
         cmocka_unit_test(test_forms__both_spellings_are_one_pipeline),
         cmocka_unit_test(test_forms__sentences_get_the_new_words),

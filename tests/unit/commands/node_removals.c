@@ -20,7 +20,7 @@ static void check(const struct form_kind *kind, json_t *stored, json_t *wanted, 
 {
     struct reason why;
 
-    assert_int_equal(removals_settle(kind->list, stored, wanted, bytes_of_string(unset), &why),
+    assert_int_equal(removals_settle(kind, stored, wanted, bytes_of_string(unset), &why),
                      expected != NULL ? OK : ERROR_INVALID);
     assert_true(expected == NULL || json_equal(wanted, expected));
     json_decref(wanted);
