@@ -3,7 +3,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
-#include "node/api/forms/form_kinds.h"
+#include "node/api/forms/form.h"
 #include "node/api/operation.h"
 
 #include <jansson.h>

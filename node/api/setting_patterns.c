@@ -3,7 +3,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "node/api/forms/form_kinds.h"
+#include "node/api/forms/form.h"
 #include "store/catalog/glob_check.h"
 #include "store/catalog/name.h"
 #include "store/catalog/repositories/resolution.h"

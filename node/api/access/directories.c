@@ -184,9 +184,13 @@ static enum error directory_put(struct api_call *call)
         error = seal_password(call, settings.user[0] != '\0', &secret);
     }
     /* The record has the name and the password apart from its settings. */
-    json_object_update(kept, error == OK ? call->body : NULL);
-    json_object_del(kept, "name");
-    json_object_del(kept, "password");
+    for (const struct form_field *field = form_kinds[KIND_DIRECTORY].fields + 1;
+         field->name != NULL; field++) {
+        if (!field->is_secret) {
+            json_object_set(kept, form_api_name(field),
+                            json_object_get(call->body, form_api_name(field)));
+        }
+    }
     directory_settings_normalize(kept);
     json_write(&text, kept);
     json_decref(kept);

@@ -116,7 +116,6 @@ static json_t *user_find(struct catalog_txn *txn, struct bytes name)
 
 /* --- writing ---------------------------------------------------------------------------------- */
 
-/* The body may contain the name that GET shows, but cannot rename the user. */
 /* A user is stored with its grants before its refusals, and so the audit trail lists them. */
 static void write_user(struct api_call *call, struct user_record user)
 {

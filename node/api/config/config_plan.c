@@ -31,7 +31,7 @@ struct planning {
     struct command_id id;
     const json_t *all; /* All settings of the files. */
     const struct setting_handler *handler;
-    const struct form_kind *kind; /* That of the handler. */
+    const struct form_kind *kind; /* The handler's kind. */
     json_t *current;              /* Current objects of this kind, by name. */
     json_t *wanted;               /* Wanted objects of this kind, by name. */
     struct reason *why;

@@ -1,4 +1,4 @@
-#include "node/api/forms/form_kinds.h"
+#include "node/api/forms/form.h"
 
 #include "base/nearest.h"
 
@@ -14,16 +14,12 @@
 #define SECRET   .is_secret = true
 #define LOCAL    .reach = FORM_REACH_LOCAL
 #define FOREVER  .usual = "\"forever\"", .words = "forever", RESET
-#define WORDS(...)                                                                                 \
-    (const char *const[])                                                                          \
-    {                                                                                              \
-        __VA_ARGS__, NULL                                                                          \
-    }
 /* Repository patterns. A retention rule, a time for untagged images or a number of copies protects,
  * because it may be the exception from a wider setting that keeps less. Grants and allow lists only
  * permit, so they fail safely. */
 #define GLOBS(...) .patterns = {__VA_ARGS__}
 /* clang-format off */
+#define WORDS(...) (const char *const[]){__VA_ARGS__, NULL}
 #define NAME    {"name", FORM_TEXT, "Its name"}
 #define PATTERN(...) {"name", FORM_TEXT, "A repository pattern, such as dev/**",                   \
                  .api = "repositories", GLOBS(__VA_ARGS__)}
@@ -36,7 +32,8 @@
                  "omitted", .usual = "\"\"", EXPLICIT, KEPT}
 #define CA(o)   {"ca", FORM_TEXT, "The CA certificate that verifies the server, in PEM format",    \
                  EXPLICIT, ELSE_ALL, .option = (o)},                                               \
-                {"ca_file", FORM_TEXT, "A file with the CA certificate, relative to this file", LOCAL}
+                {"ca_file", FORM_TEXT, "A file with the CA certificate, relative to this file",    \
+                 LOCAL}
 /* clang-format on */
 
 /* --- access ----------------------------------------------------------------------------------- */
