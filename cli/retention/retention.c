@@ -14,6 +14,8 @@
 #include "cli/quantity.h"
 #include "cli/report.h"
 #include "cli/table.h"
+#include "node/api/forms/form.h"
+#include "node/api/removals.h"
 #include "node/api/retention/rule_body.h"
 
 #include <inttypes.h>
@@ -272,9 +274,16 @@ static void print_put(const json_t *rule)
     print_unranked(rule);
 }
 
-static bool is_emptied(const json_t *body, const char *key, const struct edit_list *list)
+static bool drops_restriction(const struct setting_call *call)
 {
-    return list->removed.n > 0 && json_array_size(json_object_get(body, key)) == 0;
+    const char *unset = strstr(call->path, "?unset=");
+    json_t *wanted = json_copy(call->change.call.body);
+    enum error error = removals_settle(&form_kinds[KIND_RETENTION], call->current, wanted,
+                                       bytes_of_string(unset != NULL ? strchr(unset, '=') + 1 : ""),
+                                       NULL);
+
+    json_decref(wanted);
+    return error != OK;
 }
 
 static int prepare(struct setting_call *call)
@@ -293,9 +302,7 @@ static int prepare(struct setting_call *call)
     }
     code = read_options(call);
     /* The change itself is refused, with better advice than its preview would give. */
-    if (code != CLI_OK || is_emptied(call->change.call.body, "tags", &given.tags) ||
-        is_emptied(call->change.call.body, "kinds", &given.kinds) ||
-        is_emptied(call->change.call.body, "stages", &given.stages)) {
+    if (code != CLI_OK || drops_restriction(call)) {
         return code;
     }
     request.method = "POST";

@@ -305,14 +305,14 @@ static json_t *write_value(struct translation *translation, const struct form_fi
     return out;
 }
 
-static json_t *usual_of(const struct form_field *field)
+json_t *form_usual(const struct form_field *field)
 {
     return field->usual != NULL ? json_loads(field->usual, JSON_DECODE_ANY, NULL) : NULL;
 }
 
 bool form_is_usual(const struct form_field *field, const json_t *object, const json_t *value)
 {
-    json_t *usual = usual_of(field);
+    json_t *usual = form_usual(field);
     bool is = json_equal(usual, value) &&
               (field->unless == NULL || json_object_get(object, field->unless) == NULL);
 
@@ -374,7 +374,7 @@ json_t *form_describe(const struct form_field *fields)
                 out,
                 json_pack("{s:s, s:s, s:s, s:s, s:o*, s:s*, s:o*}", "name", field->name, "api",
                           form_api_name(field), "type", types[field->type], "about", field->about,
-                          "default", usual_of(field), "words", field->words, "fields",
+                          "default", form_usual(field), "words", field->words, "fields",
                           field->fields != NULL ? form_describe(field->fields) : NULL));
         }
     }

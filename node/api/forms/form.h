@@ -52,6 +52,26 @@ enum form_absent {
     FORM_ABSENT_KEPT, /* A change that omits the field keeps the stored value. */
 };
 
+/* Who accepts a field. */
+enum form_reach {
+    FORM_REACH_ALL,
+    FORM_REACH_FILES, /* Files and /api/v1/config, but not the kind's own route. */
+    FORM_REACH_LOCAL, /* It names a file, which the command line reads. No node accepts it. */
+};
+
+/* Properties of the repository patterns in a field (node/api/setting_patterns.h). */
+enum {
+    FORM_PROTECTS = 1,
+    FORM_FOREIGN = 2, /* The names are not those of this registry's repositories. */
+    /* A pattern of other names is harmless if the same list also has the real names. */
+    FORM_MAY_BE_BACKED = 4,
+};
+
+struct form_patterns {
+    const char *what; /* For sentences: "deny rule". NULL: the field has no patterns. */
+    unsigned flags;
+};
+
 /* Tables end with a row of zeros, and are in the order of an export. */
 struct form_field {
     const char *name;
@@ -65,6 +85,16 @@ struct form_field {
     enum form_empty empty;
     enum form_absent absent;
     const char *option; /* For FORM_ABSENT_ALL: the argument of --unset; NULL: name. */
+    /* For a mapping of FORM_ABSENT_ALL, in which each entry is a restriction of its own: says how
+     * to drop one on purpose. update: the command that changes the setting. ERROR_INVALID. */
+    enum error (*refuse_entry)(const char *update, const char *entry, struct reason *why);
+    enum form_reach reach;
+    struct form_patterns patterns;
+    /* No answer contains it. Alone it is not a difference: a node cannot compare it. */
+    bool is_secret;
+    /* A file that omits it states the default, even where a request would keep the stored value.
+     * Otherwise a right that somebody added by hand would not count as a difference. */
+    bool is_reset;
     /* In a pipeline: one text is stored as it is, since a list would change the digest. */
     bool keeps_one_text;
     bool is_typed; /* For FORM_ANY: its numbers and booleans keep their types. */
@@ -81,11 +111,46 @@ struct form_kind {
     const char *const *part;
     /* The object that every cluster has, as JSON with its defaults; NULL: there is none. */
     const char *always;
+    const char *one; /* For messages: "trust rule". NULL: the noun. */
+    /* Members that the kind's own route accepts besides the fields; NULL: none. */
+    const char *const *in_requests;
+    bool is_single;     /* A cluster has at most one, so its commands and its route take no name. */
     bool may_lack_name; /* Then it is about the whole cluster. */
     bool is_verbatim;   /* Stored as written, and checked by its own parser. */
 };
 
-/* In order of dependency; ends with a row of zeros. */
+/* Indexes of form_kinds[], in order of dependency: members of a group come before the group. */
+enum kind_id {
+    KIND_DIRECTORY,
+    KIND_ISSUER,
+    KIND_USER,
+    KIND_LINK,
+    KIND_ROBOT,
+    KIND_TRUST,
+    KIND_GROUP,
+    KIND_EVERYBODY,
+    KIND_REMOTE,
+    KIND_VIRTUAL,
+    KIND_SITE,
+    KIND_PIPELINE,
+    KIND_BUCKET,
+    KIND_COPIES,
+    KIND_QUOTA,
+    KIND_GC_GRACE,
+    KIND_GC_UNTAGGED,
+    KIND_GC_HISTORY,
+    KIND_CACHE,
+    KIND_MIRROR,
+    KIND_RETENTION,
+    KIND_SCANNER,
+    KIND_EXCEPTION,
+    KIND_SIGNING_KEY,
+    KIND_WEBHOOK,
+    KINDS
+};
+
+/* One row for each kind (docs/internals/settings.md), and then a row of zeros. Temporary states,
+ * such as read-only mode, freezes and holds, are not settings. */
 extern const struct form_kind form_kinds[];
 #define FORM_KIND_FOR_EACH(kind)                                                                   \
     for (const struct form_kind *(kind) = form_kinds; (kind)->noun != NULL; (kind)++)
@@ -96,9 +161,15 @@ extern const struct form_field form_gate_fields[];
 
 /* The first row with this noun or list; NULL: none. */
 const struct form_kind *form_kind_find(const char *word);
+/* What messages call one setting of the kind: "trust rule". */
+const char *form_kind_one(const struct form_kind *kind);
+/* Can the API's objects of this kind have the field, which is one of kind->fields? */
+bool form_kind_has(const struct form_kind *kind, const struct form_field *field);
 /* The field with this name, in files or in the API; NULL: none. */
 const struct form_field *form_field_find(const struct form_field *fields, const char *key);
 const char *form_api_name(const struct form_field *field);
+/* The field's default, which the caller owns; NULL: it has none. */
+json_t *form_usual(const struct form_field *field);
 /* Is the value the field's default? object: the one that has the value, or NULL. */
 bool form_is_usual(const struct form_field *field, const json_t *object, const json_t *value);
 /* Does a gate of this type have the field? True for all if there is no such type. */

@@ -355,7 +355,7 @@ const struct form_field form_pipeline_fields[] = {
     {"changes", FORM_OBJECT, "Who must approve changes of this document", changes},
     {"forward_only", FORM_BOOL, "Refuse promotions that would undo a release or a rollback",
      .api = "forwardOnly"},
-    {"stages", FORM_OBJECTS, "Its stages", stage},
+    {"stages", FORM_OBJECTS, "Its stages", stage, .patterns = {"stage", FORM_PROTECTS}},
     {"keys", FORM_NAMED, "The keys that may sign", key},
     {"identities", FORM_NAMED, "The certificates that may sign", identity},
     {"roots", FORM_NAMED, "The CAs of those certificates", root},
