@@ -11,16 +11,12 @@
 #include "node/api/access/subjects.h"
 #include "node/api/json_body.h"
 #include "node/api/operation.h"
+#include "node/api/setting.h"
 #include "node/core/cluster_seal.h"
 #include "node/http/exchange.h"
 #include "store/catalog/access/providers.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
-
-/* Stored in the record, besides the password. */
-static const char *const settings_keys[] = {"url",         "user",       "base", "ca",
-                                            "recheck",     "offline",    "tls",  "login_attribute",
-                                            "user_filter", "group_base", NULL};
 
 /* --- GET -------------------------------------------------------------------------------------- */
 
@@ -78,7 +74,7 @@ static enum error directory_view(struct api_call *call)
     return error;
 }
 
-json_t *directories_export(struct catalog_txn *txn)
+static json_t *directories_export(struct catalog_txn *txn)
 {
     struct identity_provider provider;
     json_t *list = json_array();
@@ -142,13 +138,8 @@ static enum error seal_password(struct api_call *call, bool has_user, struct buf
                 "password_file)");
 }
 
-enum error directory_put(struct api_call *call)
+static enum error directory_put(struct api_call *call)
 {
-    static const char *const texts[] = {"url",         "user",       "base",
-                                        "ca",          "recheck",    "offline",
-                                        "password",    "name",       "login_attribute",
-                                        "user_filter", "group_base", NULL};
-    static const char *const others[] = {"tls", NULL};
     bool has_tls = true;
     struct identity_provider provider = {.name = call->name, .kind = PROVIDER_DIRECTORY};
     struct directory_settings settings;
@@ -159,7 +150,7 @@ enum error directory_put(struct api_call *call)
     buffer_init(&text, PROVIDER_SETTINGS_SIZE);
     buffer_init(&secret, PROVIDER_SECRET_SIZE);
     if (error == OK) {
-        error = json_body_check_texts(call->body, "the directory", texts, others, call->why);
+        error = setting_check_texts(KIND_DIRECTORY, call->body, "the directory", call->why);
     }
     if (error == OK) {
         error = document_bool(call->body, "the directory", "tls", &has_tls, call->why);
@@ -173,8 +164,13 @@ enum error directory_put(struct api_call *call)
     if (error == OK) {
         error = seal_password(call, settings.user[0] != '\0', &secret);
     }
-    for (size_t i = 0; settings_keys[i] != NULL; i++) {
-        json_object_set(kept, settings_keys[i], json_object_get(call->body, settings_keys[i]));
+    /* The record has the name and the password apart from its settings. */
+    for (const struct form_field *field = form_kinds[KIND_DIRECTORY].fields + 1;
+         field->name != NULL; field++) {
+        if (!field->is_secret) {
+            json_object_set(kept, form_api_name(field),
+                            json_object_get(call->body, form_api_name(field)));
+        }
     }
     directory_settings_normalize(kept);
     json_write(&text, kept);
@@ -195,7 +191,7 @@ enum error directory_put(struct api_call *call)
     return error;
 }
 
-enum error directory_delete(struct api_call *call)
+static enum error directory_delete(struct api_call *call)
 {
     struct identity_provider provider;
     enum error error = find(call->txn, call->name, &provider, call->why);
@@ -206,14 +202,17 @@ enum error directory_delete(struct api_call *call)
     return error;
 }
 
+const struct setting_handler directory_handler = {&form_kinds[KIND_DIRECTORY], directories_export,
+                                                  directory_put, directory_delete};
+
 const struct route routes_directories[] = {
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/directories", ACCESS_ADMIN,
               .view = directories_view),
     API_ROUTE(HTTP_GET_ | HTTP_HEAD_, "/api/v1/directories/{directory}", ACCESS_ADMIN,
               .view = directory_view),
     API_ROUTE(HTTP_PUT_, "/api/v1/directories/{directory}", ACCESS_ADMIN, .body = API_BODY_JSON,
-              .patterns = "directories", .stored = directories_export, .change = directory_put,
-              .reads_first = true, .waits_for_all = true, .view = directory_view),
+              .setting = &directory_handler, .change = directory_put, .reads_first = true,
+              .waits_for_all = true, .view = directory_view),
     API_ROUTE(HTTP_DELETE_, "/api/v1/directories/{directory}", ACCESS_ADMIN,
               .change = directory_delete, .reads_first = true, .waits_for_all = true),
     ROUTE(HTTP_POST_, "/api/v1/directories/{directory}/test", ACCESS_ADMIN, directory_trial_start),
