@@ -3,43 +3,9 @@
 #include "base/bytes.h"
 
 #include <string.h>
+#include <unistr.h>
 
-/* Length of the UTF-8 sequence at the start of text; 0: there is none. */
-static size_t utf8_length(struct bytes text)
-{
-    uint8_t c = text.data[0];
-    size_t n = c < 0x80                  ? 1
-               : (c >= 0xc2 && c < 0xe0) ? 2
-               : (c & 0xf0) == 0xe0      ? 3
-               : (c >= 0xf0 && c < 0xf5) ? 4
-                                         : 0;
-    size_t i;
-
-    if (n == 0 || n > text.size) {
-        return 0;
-    }
-    for (i = 1; i < n; i++) {
-        if ((text.data[i] & 0xc0) != 0x80) {
-            return 0;
-        }
-    }
-    if ((c == 0xe0 && text.data[1] < 0xa0) || (c == 0xed && text.data[1] > 0x9f) ||
-        (c == 0xf0 && text.data[1] < 0x90) || (c == 0xf4 && text.data[1] > 0x8f)) {
-        return 0;
-    }
-    return n;
-}
-
-static unsigned utf8_code(const uint8_t *character, size_t size)
-{
-    unsigned code = size == 1 ? character[0] : character[0] & (0x7fu >> size);
-
-    for (size_t i = 1; i < size; i++) {
-        code = code << 6 | (character[i] & 0x3fu);
-    }
-    return code;
-}
-
+/* The log's commands depend on this list, so it must not follow a library's version of Unicode. */
 static bool is_control(unsigned code)
 {
     static const unsigned ranges[][2] = {
@@ -66,22 +32,21 @@ struct control control_find(struct bytes text)
     size_t at = 0;
 
     while (at < text.size) {
-        size_t size;
-        unsigned code;
+        ucs4_t code;
+        int size;
 
         if (text.data[at] >= ' ' && text.data[at] <= '~') {
             at++;
             continue;
         }
-        size = utf8_length(bytes_slice(text, at, text.size));
-        if (size == 0) {
+        size = u8_mbtoucr(&code, text.data + at, text.size - at);
+        if (size < 0) {
             return (struct control){at, 1, CONTROL_NOT_UTF8};
         }
-        code = utf8_code(text.data + at, size);
         if (is_control(code)) {
-            return (struct control){at, size, code};
+            return (struct control){at, (size_t)size, code};
         }
-        at += size;
+        at += (size_t)size;
     }
     return (struct control){text.size, 0, 0};
 }

@@ -61,7 +61,8 @@ static enum error json_scan(struct bytes text, size_t n, struct reason *why)
 /* --- valid JSON that jansson refuses ---------------------------------------------------------- */
 
 /* jansson gets the text in pieces, with replacements for the bytes that it refuses, so that lines
- * and columns stay the same. Nothing else changes. A repaired copy would double the memory. */
+ * and columns stay the same. Nothing else changes. A repaired copy would double the memory.
+ * Stored manifests, evidence and commands of the log have such bytes, and must stay readable. */
 struct repair_state {
     struct bytes text;
     size_t n_given, n_searched;
@@ -234,14 +235,6 @@ static size_t give_piece(void *out, size_t size, void *data)
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
-/* Some editors and shells call this "Unicode". */
-static bool is_utf16(struct bytes text)
-{
-    return text.size >= 2 &&
-           (memcmp(text.data, "\xff\xfe", 2) == 0 || memcmp(text.data, "\xfe\xff", 2) == 0 ||
-            (text.data[0] == '\0') != (text.data[1] == '\0'));
-}
-
 enum error json_parse_foreign(struct bytes text, size_t limit, size_t n, json_t **out,
                               struct reason *why)
 {
@@ -259,14 +252,14 @@ enum error json_parse_foreign(struct bytes text, size_t limit, size_t n, json_t 
     if (in.text.size == 0) {
         return fail(why, ERROR_INVALID, "JSON is expected here, and there is nothing");
     }
-    if (is_utf16(in.text)) {
-        return fail(why, ERROR_INVALID, "this is UTF-16: JSON has to be in UTF-8");
-    }
     error = json_scan(in.text, n, why);
     if (error != OK) {
         return error;
     }
     *out = json_load_callback(give_piece, &in, JSON_REJECT_DUPLICATES, &details);
+    if (*out == NULL && bytes_find(text, '\0') >= 0) {
+        return fail(why, ERROR_INVALID, "JSON has to be in UTF-8, and this is UTF-16 or binary");
+    }
     return *out != NULL ? OK
                         : fail(why, ERROR_INVALID, "not valid JSON: %s at line %d, column %d",
                                details.text, details.line, details.column);

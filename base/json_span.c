@@ -6,6 +6,7 @@
 #include <ctype.h>
 #include <stdint.h>
 #include <string.h>
+#include <unistr.h>
 
 constexpr int KEY_MAX = 64;
 
@@ -279,19 +280,6 @@ static unsigned read_escape(struct bytes text, size_t *i)
     return code == 0 || (code >= 0xd800 && code < 0xe000) ? 0xfffd : code;
 }
 
-/* Returns the number of bytes. */
-static size_t encode_utf8(unsigned code, uint8_t out[4])
-{
-    static const uint8_t marks[] = {0, 0, 0xc0, 0xe0, 0xf0};
-    size_t size = (size_t)1 + (code >= 0x80) + (code >= 0x800) + (code >= 0x10000);
-
-    for (size_t i = size - 1; i > 0; i--, code >>= 6) {
-        out[i] = (uint8_t)(0x80 | (code & 0x3f));
-    }
-    out[0] = (uint8_t)(marks[size] | code);
-    return size;
-}
-
 struct bytes json_span_text(struct bytes value, void *out, size_t size)
 {
     uint8_t *text = out, character[4];
@@ -307,7 +295,7 @@ struct bytes json_span_text(struct bytes value, void *out, size_t size)
             text[n++] = value.data[i++];
             continue;
         }
-        length = encode_utf8(read_escape(value, &i), character);
+        length = (size_t)u8_uctomb(character, read_escape(value, &i), sizeof character);
         length = length < size - n ? length : size - n;
         memcpy(text + n, character, length);
         n += length;

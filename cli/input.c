@@ -19,8 +19,8 @@
 #include <sys/stat.h>
 
 constexpr int SECRET_MAX = 12288; /* The secrets of cloud providers have several KiB. */
-constexpr size_t SECRET_FILE_MAX = (size_t)4 *
-                                   (SECRET_MAX + 8); /* In UTF-32, with mark and line end. */
+/* In UTF-16, with mark and line end. */
+constexpr size_t SECRET_FILE_MAX = (size_t)2 * (SECRET_MAX + 8);
 constexpr unsigned PEM_SENT_MAX = 64 * 1024;
 
 /* Input of commands: files and standard input. */
@@ -29,11 +29,10 @@ constexpr unsigned PEM_SENT_MAX = 64 * 1024;
  * byte of a line end also occurs inside of letters. */
 static void read_line(FILE *file, struct buffer *out)
 {
-    bool is_wide = false;
     int byte = 0;
 
-    while (out->size < out->limit && (byte != '\n' || is_wide) && (byte = getc(file)) != EOF) {
-        is_wide = is_wide || byte == '\0' || (out->size == 0 && byte >= 0xfe);
+    while (out->size < out->limit && (byte != '\n' || plain_text_is_utf16(buffer_view(out))) &&
+           (byte = getc(file)) != EOF) {
         buffer_append_byte(out, (uint8_t)byte);
     }
 }

@@ -37,6 +37,7 @@ int json_file_read(const char *path, json_t **out)
     int code = CLI_OK;
 
     *out = NULL;
+    error = error != OK ? error : plain_text(&(struct bytes){text.data, text.size}, &why);
     if (error == ERROR_NOT_FOUND || (error == OK && text.size == 0)) {
         *out = json_object();
     } else if (error != OK) {

@@ -1,39 +1,16 @@
 #include "cli/width.h"
 
-#include <locale.h>
-#include <stdint.h>
-#include <uv.h>
-#include <wchar.h>
-
-static locale_t utf8; /* NULL: the system has none. */
-
-static void open_locale(void)
-{
-    utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", NULL);
-}
+#include <unistr.h>
+#include <uniwidth.h>
 
 /* The columns of the first character, and its size. What cannot be read takes one column. */
 static size_t first_width(struct bytes text, size_t *size)
 {
-    static uv_once_t once = UV_ONCE_INIT;
-    mbstate_t state = {};
-    locale_t before;
-    wchar_t character;
-    int width = 1;
+    ucs4_t code;
+    int width;
 
-    *size = 1;
-    if (text.data[0] < 0x80) {
-        return 1;
-    }
-    while (*size < text.size && (text.data[*size] & 0xc0) == 0x80) {
-        ++*size;
-    }
-    uv_once(&once, open_locale);
-    before = uselocale(utf8);
-    if (mbrtowc(&character, (const char *)text.data, *size, &state) == *size) {
-        width = wcwidth(character);
-    }
-    uselocale(before);
+    *size = (size_t)u8_mbtouc(&code, text.data, text.size);
+    width = uc_width(code, "UTF-8");
     return width >= 0 ? (size_t)width : 1;
 }
 

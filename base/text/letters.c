@@ -5,12 +5,17 @@
 
 constexpr int WORD_MAX = 80;
 
+struct bytes letters_start(struct bytes text, size_t size)
+{
+    while (size > 0 && size < text.size && (text.data[size] & 0xc0) == 0x80) {
+        size--;
+    }
+    return bytes_slice(text, 0, size);
+}
+
 void letters_copy(char *out, size_t size, const char *text, size_t n)
 {
-    if (n >= size) {
-        for (n = size - 1; n > 0 && ((unsigned char)text[n] & 0xc0) == 0x80; n--) {
-        }
-    }
+    n = letters_start(bytes_of(text, n), size - 1).size;
     memcpy(out, text, n);
     out[n] = '\0';
 }
@@ -24,8 +29,7 @@ void letters_mark_cut(char *text, size_t size)
     if (size < sizeof mark || strlen(text) < size - 1) {
         return;
     }
-    for (end = size - sizeof mark; end > 0 && ((unsigned char)text[end] & 0xc0) == 0x80; end--) {
-    }
+    end = letters_start(bytes_of_string(text), size - sizeof mark).size;
     space = memrchr(text, ' ', end);
     if (space != NULL && text + end - space <= WORD_MAX) {
         end = (size_t)(space - text) + 1;

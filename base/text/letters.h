@@ -1,7 +1,13 @@
 #ifndef BASE_TEXT_LETTERS_H
 #define BASE_TEXT_LETTERS_H
 
+#include "base/bytes.h"
+
 #include <stddef.h>
+
+/* The longest start of text that has at most size bytes and cuts no character. The text need not be
+ * valid UTF-8. Stored records depend on the exact result. */
+struct bytes letters_start(struct bytes text, size_t size);
 
 /* Copy the first n bytes of text, or as many as fit, without cutting a character: the result is
  * valid UTF-8 if text was. */

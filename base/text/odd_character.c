@@ -1,115 +1,63 @@
 #include "base/text/odd_character.h"
 
 #include "base/assert.h"
-#include "base/controls.h"
+#include "base/plain_text.h"
 
-#include <stdio.h>
+#include <unictype.h>
+#include <unistr.h>
 
-#define RETYPE "replace it with the plain ASCII character"
-#define REMOVE "remove it"
+/* Controls, characters of formatting, and separators. */
+constexpr uint32_t INVISIBLE = UC_CATEGORY_MASK_Cc | UC_CATEGORY_MASK_Cf | UC_CATEGORY_MASK_Z;
 
-static const struct known {
-    const char *text;
-    enum odd_kind kind;
-    const char *name, *advice;
-} known[] = {
-    {"\u00a0", ODD_INVISIBLE, "a no-break space (U+00A0)", RETYPE},
-    {"\u00ad", ODD_INVISIBLE, "a soft hyphen (U+00AD)", REMOVE},
-    {"\u2002", ODD_INVISIBLE, "an en space (U+2002)", RETYPE},
-    {"\u2003", ODD_INVISIBLE, "an em space (U+2003)", RETYPE},
-    {"\u2007", ODD_INVISIBLE, "a no-break space (U+2007)", RETYPE},
-    {"\u2009", ODD_INVISIBLE, "a thin space (U+2009)", RETYPE},
-    {"\u200a", ODD_INVISIBLE, "a hair space (U+200A)", RETYPE},
-    {"\u200b", ODD_INVISIBLE, "a zero-width space (U+200B)", REMOVE},
-    {"\u200c", ODD_INVISIBLE, "a zero-width non-joiner (U+200C)", REMOVE},
-    {"\u200d", ODD_INVISIBLE, "a zero-width joiner (U+200D)", REMOVE},
-    {"\u202f", ODD_INVISIBLE, "a narrow no-break space (U+202F)", RETYPE},
-    {"\u2060", ODD_INVISIBLE, "a zero-width word joiner (U+2060)", REMOVE},
-    {"\u3000", ODD_INVISIBLE, "an ideographic space (U+3000)", RETYPE},
-    {"\ufeff", ODD_INVISIBLE, "a zero-width byte-order mark (U+FEFF)", REMOVE},
-    {"\u2018", ODD_QUOTE, "a typographic quote (U+2018)", RETYPE},
-    {"\u2019", ODD_QUOTE, "a typographic quote (U+2019)", RETYPE},
-    {"\u201a", ODD_QUOTE, "a typographic quote (U+201A)", RETYPE},
-    {"\u201c", ODD_QUOTE, "a typographic quote (U+201C)", RETYPE},
-    {"\u201d", ODD_QUOTE, "a typographic quote (U+201D)", RETYPE},
-    {"\u201e", ODD_QUOTE, "a typographic quote (U+201E)", RETYPE},
-    {"\u2010", ODD_DASH, "a typographic hyphen (U+2010)", RETYPE},
-    {"\u2011", ODD_DASH, "a no-break hyphen (U+2011)", RETYPE},
-    {"\u2013", ODD_DASH, "a typographic dash (U+2013)", RETYPE},
-    {"\u2014", ODD_DASH, "a typographic dash (U+2014)", RETYPE},
-    {"\u2212", ODD_DASH, "a typographic minus (U+2212)", RETYPE},
-};
-
-static const struct known *known_at(struct bytes text, size_t at)
+static enum odd_kind kind_of(ucs4_t code)
 {
-    for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
-        if (bytes_starts_with(bytes_slice(text, at, text.size), bytes_of_string(known[i].text))) {
-            return &known[i];
-        }
+    if ((code >= ' ' && code <= '~') || code == '\t' || code == '\r' || code == '\n') {
+        return ODD_NONE;
     }
-    return NULL;
-}
-
-static bool continues(uint8_t byte)
-{
-    return (byte & 0xc0) == 0x80;
-}
-
-/* The length that the first byte of a character announces. */
-static size_t length_of(uint8_t byte)
-{
-    return byte < 0xc0 ? 1 : byte < 0xe0 ? 2 : byte < 0xf0 ? 3 : 4;
-}
-
-static struct control control_at(struct bytes text, size_t at)
-{
-    return control_find(bytes_slice(text, at, length_of(text.data[at])));
+    if (uc_is_general_category_withtable(code, INVISIBLE) || code == 0xfffe || code == 0xffff) {
+        return ODD_INVISIBLE;
+    }
+    if (code >= 0x2018 && code <= 0x201f) {
+        return ODD_QUOTE;
+    }
+    return (code >= 0x2010 && code <= 0x2015) || code == 0x2212 ? ODD_DASH : ODD_NONE;
 }
 
 struct odd_character odd_character_find(struct bytes text, size_t from)
 {
-    for (size_t at = from; at < text.size; at += length_of(text.data[at])) {
-        uint8_t byte = text.data[at];
-        const struct known *one;
-        struct control control;
+    for (size_t at = from; at < text.size;) {
+        ucs4_t code;
+        int size = u8_mbtoucr(&code, text.data + at, text.size - at);
+        enum odd_kind kind = size < 0 ? ODD_NOT_UTF8 : kind_of(code);
 
-        if ((byte >= ' ' && byte <= '~') || byte == '\t' || byte == '\r' || byte == '\n') {
-            continue;
+        if (kind != ODD_NONE) {
+            return (struct odd_character){kind, at, size < 0 ? 1 : (size_t)size, code};
         }
-        one = known_at(text, at);
-        if (one != NULL) {
-            return (struct odd_character){one->kind, at, strlen(one->text)};
-        }
-        control = control_at(text, at);
-        if (control.size > 0) {
-            return (struct odd_character){
-                control.code == CONTROL_NOT_UTF8 ? ODD_NOT_UTF8 : ODD_INVISIBLE, at, control.size};
-        }
+        at += (size_t)size;
     }
-    return (struct odd_character){ODD_NONE, text.size, 0};
+    return (struct odd_character){.kind = ODD_NONE, .at = text.size};
 }
 
 void odd_character_describe(struct bytes text, struct odd_character odd, struct reason *out)
 {
-    const struct known *one = known_at(text, odd.at);
-    size_t line = 1, column = 1, n;
+    static const char *const names[] = {[ODD_INVISIBLE] = "an invisible character",
+                                        [ODD_QUOTE] = "a typographic quote",
+                                        [ODD_DASH] = "a typographic dash"};
+    struct bytes rest = bytes_slice(text, 0, odd.at + 1), last = BYTES_NONE;
+    size_t line = 0, column;
 
     PRE(odd.kind != ODD_NONE && odd.at < text.size);
-    for (size_t i = 0; i < odd.at; i++) {
-        bool ends = text.data[i] == '\n' || (text.data[i] == '\r' && text.data[i + 1] != '\n');
-
-        line += ends;
-        column = ends ? 1 : column + !continues(text.data[i]);
+    for (; rest.size > 0; line++) {
+        last = plain_text_take_line(&rest);
     }
-    out->code = 0;
-    n = (size_t)snprintf(out->text, sizeof out->text, "line %zu, column %zu has ", line, column);
-    if (one != NULL) {
-        snprintf(out->text + n, sizeof out->text - n, "%s: %s", one->name, one->advice);
-    } else if (odd.kind == ODD_NOT_UTF8) {
-        snprintf(out->text + n, sizeof out->text - n,
-                 "a byte that is not UTF-8, as in Latin-1 or Windows-1252: save the file as UTF-8");
+    column = u8_mbsnlen(last.data, last.size - 1) + 1;
+    if (odd.kind == ODD_NOT_UTF8) {
+        reason_set(out,
+                   "line %zu, column %zu has a byte that is not UTF-8, as in Latin-1 or "
+                   "Windows-1252: save the file as UTF-8",
+                   line, column);
     } else {
-        snprintf(out->text + n, sizeof out->text - n, "a control character (U+%04X): " REMOVE,
-                 control_at(text, odd.at).code);
+        reason_set(out, "line %zu, column %zu has %s (U+%04X): delete it or retype it in ASCII",
+                   line, column, names[odd.kind], odd.code);
     }
 }

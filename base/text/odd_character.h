@@ -19,12 +19,13 @@ enum odd_kind {
 struct odd_character {
     enum odd_kind kind;
     size_t at, size; /* In bytes. If there is none: the size of the text, and 0. */
+    unsigned code;
 };
 
 /* The first one at the offset from, or after it. */
 struct odd_character odd_character_find(struct bytes text, size_t from);
 
-/* "line 3, column 5 has a no-break space (U+00A0): type an ordinary one". odd is one in text, which
+/* "line 3, column 5 has an invisible character (U+00A0): ...". odd is one in text, which
  * is the whole file. */
 void odd_character_describe(struct bytes text, struct odd_character odd, struct reason *out);
 

@@ -4,6 +4,7 @@
 #include "base/error.h"
 #include "base/escape.h"
 #include "base/json.h"
+#include "base/plain_text.h"
 #include "cli/answers.h"
 #include "cli/kubernetes/api.h"
 #include "node/core/peers/retry.h"
@@ -193,16 +194,16 @@ static enum error take_structure(struct reader *reader, uint8_t byte, struct rea
 
 /* All that matters is ASCII. Other characters become their numbers, so that no encoding, nor what a
  * Windows console made of it, is a fault. Between documents they are byte-order marks. */
-static enum error take_unit(struct reader *reader, uint32_t unit, struct reason *why)
+static enum error take_unit(struct reader *reader, unsigned unit, struct reason *why)
 {
     struct buffer *text = reader->is_in_items ? &reader->item : &reader->outer;
 
-    if (text->size + sizeof "?ffffffff" > POD_SIZE_MAX) {
+    if (text->size + sizeof "?ffff" > POD_SIZE_MAX) {
         return fail(why, ERROR_TOO_LARGE, "an object is larger than %zu MiB", POD_SIZE_MAX >> 20);
     }
     if (unit >= 0x80) {
         if (reader->depth > 0) {
-            buffer_print(text, "?%x", (unsigned)unit);
+            buffer_print(text, "?%x", unit);
         }
     } else if (reader->is_in_string) {
         buffer_append_byte(text, (uint8_t)unit);
@@ -214,32 +215,20 @@ static enum error take_unit(struct reader *reader, uint32_t unit, struct reason 
     return OK;
 }
 
-/* JSON begins with a byte-order mark or with ASCII, so its first four bytes show the encoding. */
-static size_t unit_width(const uint8_t start[4], bool *is_big_endian)
-{
-    *is_big_endian = start[0] == 0 || start[0] == 0xfe;
-    if ((start[0] == 0 && start[1] == 0) || (start[2] == 0 && start[3] == 0)) {
-        return 4;
-    }
-    return *is_big_endian || start[0] == 0xff || start[1] == 0 ? 2 : 1;
-}
-
 static enum error take_file(struct reader *reader, FILE *file, struct reason *why)
 {
     uint8_t block[16384]; /* Only the last one is short, so none cuts a unit. */
     size_t size = fread(block, 1, sizeof block, file);
-    bool is_big_endian = false;
-    size_t width = size >= 4 ? unit_width(block, &is_big_endian) : 1;
+    size_t width = plain_text_is_utf16(bytes_of(block, size)) ? 2 : 1;
+    size_t high = width == 2 && block[0] == 0xff; /* The place of a unit's high byte. */
     enum error error = OK;
 
     while (size > 0 && error == OK) {
         for (size_t at = 0; at + width <= size && error == OK; at += width) {
-            uint32_t unit = 0;
+            unsigned unit = width == 1 ? block[at] : block[at + high] * 256u + block[at + 1 - high];
 
-            for (size_t i = 0; i < width; i++) {
-                unit = unit << 8 | block[at + (is_big_endian ? i : width - 1 - i)];
-            }
-            error = take_unit(reader, unit, why);
+            error = unit != 0 ? take_unit(reader, unit, why)
+                              : fail(why, ERROR_INVALID, PLAIN_TEXT_REFUSAL);
         }
         size = size == sizeof block ? fread(block, 1, sizeof block, file) : 0;
     }

@@ -8,8 +8,8 @@
 #include <stdio.h>
 
 /* Finds the images of pods in the JSON of Kubernetes: Lists, PodLists and Pods, one after the
- * other, in UTF-8, UTF-16 or UTF-32. A large cluster's list has gigabytes, so only one pod is in
- * memory at a time. */
+ * other, in UTF-8 or in UTF-16 with a byte-order mark. A large cluster's list has gigabytes, so
+ * only one pod is in memory at a time. */
 
 constexpr size_t POD_SIZE_MAX = 8 * 1024 * 1024; /* Without indentation. */
 constexpr unsigned POD_IMAGES_MAX = 100000;      /* Different pairs of name and id. */

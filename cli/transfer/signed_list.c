@@ -57,6 +57,7 @@ enum error signed_keys_read(const char *path, struct signed_key out[SIGNED_KEYS_
     struct buffer text;
     enum error error = plain_text_read("", path, KEY_FILE_MAX, &text, why);
 
+    error = error != OK ? error : plain_text(&(struct bytes){text.data, text.size}, why);
     if (error == OK) {
         error = parse_keys(buffer_string(&text), out, n, why);
         if (error != OK) {

@@ -5,12 +5,6 @@
 
 #include <ctype.h>
 
-static bool is_utf16(struct bytes text)
-{
-    return text.size >= 2 && bytes_find(text, 0) >= 0 &&
-           (memcmp(text.data, "\xff\xfe", 2) == 0 || memcmp(text.data, "\xfe\xff", 2) == 0);
-}
-
 enum error secret_file_read(const char *directory, const char *name, size_t limit,
                             struct buffer *out, struct reason *why)
 {
@@ -19,8 +13,9 @@ enum error secret_file_read(const char *directory, const char *name, size_t limi
     if (error != OK) {
         return error;
     }
-    if (is_utf16(buffer_view(out))) {
-        return fail(why, ERROR_INVALID, "%s is damaged UTF-16: save it as UTF-8", name);
+    if (plain_text(&(struct bytes){out->data, out->size}, why) != OK) {
+        reason_prefix(why, "%s", name);
+        return ERROR_INVALID;
     }
     while (out->size > 0 && isspace(out->data[out->size - 1])) {
         buffer_set_size(out, out->size - 1);

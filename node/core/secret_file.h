@@ -6,7 +6,7 @@
 
 /* Read a small secret from a file written by people, without trailing white space. directory and
  * out as for plain_text_read(); call secret_release() in any case. ERROR_INVALID: the file is
- * empty, or damaged UTF-16. */
+ * empty, or is no text. */
 enum error secret_file_read(const char *directory, const char *name, size_t limit,
                             struct buffer *out, struct reason *why);
 /* Wipe and release. */

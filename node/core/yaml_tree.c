@@ -110,7 +110,7 @@ struct reader {
     struct yaml_cost cost; /* So far. */
     void *anchors;         /* Nodes by their anchors, for tsearch(). */
     unsigned depth;
-    bool is_key, is_prose; /* These describe the next scalar. */
+    bool is_prose; /* This describes the next scalar. */
     enum error error;
     struct reason *why;
 };
@@ -184,11 +184,9 @@ static struct yaml_node *add_node(struct reader *in, enum yaml_kind kind)
 static bool has_typo(const struct reader *in, const struct yaml_node *node, struct reason *why)
 {
     yaml_scalar_style_t style = in->event.data.scalar.style;
-    const struct yaml_word word = {
-        .value = bytes_of(node->text, node->size),
-        .start = {in->event.start_mark.line, in->event.start_mark.column},
-        .is_key = in->is_key,
-        .is_quoted = style == YAML_SINGLE_QUOTED_SCALAR_STYLE};
+    const struct yaml_word word = {.value = bytes_of(node->text, node->size),
+                                   .line = in->event.start_mark.line,
+                                   .is_quoted = style == YAML_SINGLE_QUOTED_SCALAR_STYLE};
 
     return !in->is_prose && (style == YAML_PLAIN_SCALAR_STYLE || word.is_quoted) &&
            yaml_typo_in_word(in->text, &word, why);
@@ -342,10 +340,8 @@ static struct yaml_node *read_items(struct reader *in, enum yaml_kind kind, cons
         }
         item = *end = memory_zero(sizeof *item);
         end = &item->next;
-        in->is_key = kind == YAML_KIND_MAP;
         in->is_prose = false;
         item->value = read_node(in);
-        in->is_key = false;
         if (kind == YAML_KIND_MAP && in->error == OK && next(in)) {
             item->key = item->value;
             in->is_prose = item->key->kind == YAML_KIND_TEXT &&

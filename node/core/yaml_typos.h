@@ -16,16 +16,15 @@ struct yaml_place {
 /* A scalar without quotes, or in single ones. In the other styles, every character is meant. */
 struct yaml_word {
     struct bytes value;
-    struct yaml_place start;
-    bool is_key, is_quoted;
+    size_t line; /* From 0. */
+    bool is_quoted;
 };
 
 /* Is the value of this key a text for people, in which every character may be meant? */
 bool yaml_key_takes_prose(const char *key);
 
-/* Has it a character that was hardly meant, such as a no-break space after a colon? YAML would make
- * it part of the value. Prose may have such characters between its words. True: why names it, with
- * line and column. */
+/* Has it a character that only looks like YAML's syntax, such as a no-break space after a colon?
+ * YAML would make it part of the value. True: why names it, with line and column. */
 bool yaml_typo_in_word(struct bytes text, const struct yaml_word *word, struct reason *why);
 
 /* Say why the bytes at about this offset are no text. Returns their line, from 1. *names_line tells

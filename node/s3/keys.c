@@ -3,6 +3,7 @@
 #include "base/bytes_trim.h"
 #include "base/clock.h"
 #include "base/json.h"
+#include "base/plain_text.h"
 #include "node/s3/s3.h"
 #include "node/s3/xml.h"
 
@@ -133,7 +134,7 @@ enum error s3_keys_of_lines(struct bytes text, const struct s3_place *place, str
 
     *out = (struct s3_keys){};
     while (text.size > 0) {
-        struct bytes trimmed = bytes_trim(without_end(cut(&text, '\n'), "\r"));
+        struct bytes trimmed = bytes_trim(plain_text_take_line(&text));
         struct line line = line_split(trimmed);
         enum fit fit = fit_of(line.scope, place);
 

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/json_span.h"
+#include "base/text/letters.h"
 #include "base/text/package_url.h"
 #include "base/text/wildcard.h"
 #include "promotion/evidence/document.h"
@@ -118,11 +119,8 @@ static void begin(struct reader *reader, const char *kind)
 /* Empty texts, and SPDX's word for them, are left out. */
 static void set_text(json_t *object, const char *key, struct bytes text)
 {
-    size_t size = text.size < READING_TEXT_MAX ? text.size : READING_TEXT_MAX;
+    size_t size = letters_start(text, READING_TEXT_MAX).size;
 
-    while (size > 0 && size < text.size && (text.data[size] & 0xc0) == 0x80) {
-        size--;
-    }
     if (size > 0 && !bytes_equal_string(text, "NOASSERTION")) {
         json_object_set_new(object, key,
                             json_sprintf("%.*s%s", (int)size, (const char *)text.data,

@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/plain_text.h"
 #include "node/api/forms/form.h"
+#include "node/api/forms/yaml_write.h"
 #include "node/api/yaml_json.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -28,6 +29,20 @@ static void translate(const json_t *document)
     }
 }
 
+/* What is written is never read as another value. */
+static void write_and_read(const json_t *value)
+{
+    struct reason why = {""};
+    struct buffer text;
+    json_t *back = NULL;
+
+    buffer_init(&text, SIZE_MAX / 8);
+    yaml_write(&text, value);
+    CHECK(yaml_to_json(buffer_view(&text), &back, &why) != OK || json_equal(value, back));
+    json_decref(back);
+    buffer_release(&text);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct reason why;
@@ -40,6 +55,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (yaml_to_json(buffer_view(&text), &value, &why) == OK) {
         CHECK(value != NULL);
         translate(value);
+        write_and_read(value);
         json_decref(value);
     }
     if (yaml_all_to_json(buffer_view(&text), &value, &why) == OK) {

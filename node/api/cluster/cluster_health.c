@@ -6,6 +6,7 @@
 #include "node/api/cluster/cluster_health.h"
 
 #include "base/text/duration.h"
+#include "base/text/letters.h"
 #include "node/api/cluster/cluster_health_facts.h"
 #include "node/api/cluster/cluster_health_zones.h"
 #include "node/api/cluster/cluster_view.h"
@@ -166,12 +167,7 @@ static void add(struct judge *judge, enum problem_kind kind, const struct node_f
     va_start(arguments, format);
     vsnprintf(problem.text, sizeof problem.text, format, arguments);
     va_end(arguments);
-    /* JSON refuses a character that is cut in half. */
-    if (strlen(problem.text) == sizeof problem.text - 1) {
-        for (size_t i = sizeof problem.text - 1; i > 0 && (problem.text[i - 1] & 0x80) != 0; i--) {
-            problem.text[i - 1] = '\0';
-        }
-    }
+    letters_mark_cut(problem.text, sizeof problem.text); /* JSON refuses half a character. */
     /* Changes do wait for a standby member that still has its vote. */
     if (judge->is_standby && node != NULL && !node->has_vote && kind != PROBLEM_CLONE &&
         kind != PROBLEM_STATES_DIFFER && kind != PROBLEM_UNKNOWN) {

@@ -1,13 +1,18 @@
 #include "node/api/forms/yaml_write.h"
 
+#include "base/assert.h"
 #include "base/bytes.h"
+#include "base/controls.h"
 #include "base/json.h"
+#include "base/memory.h"
+#include "base/nearest.h"
 
 #include <ctype.h>
-#include <string.h>
+#include <stdlib.h>
 #include <strings.h>
+#include <unistr.h>
+#include <yaml.h>
 
-constexpr unsigned INDENT = 2;
 constexpr unsigned FLOW_MAX = 80; /* Longest list, in bytes, that is written in one line. */
 
 /* --- texts ------------------------------------------------------------------------------------ */
@@ -26,215 +31,164 @@ static bool is_word_of_yaml(const char *text)
     return false;
 }
 
-/* Can it be written without quotes, also within a list in one line? */
-static bool is_plain(const char *text, size_t size)
+/* libyaml knows no types, and would write 007 or ~ without quotes. */
+static bool is_plain(struct bytes text)
 {
-    if (size == 0 || strlen(text) != size ||
-        (!isalpha((unsigned char)text[0]) && text[0] != '/' && text[0] != '_')) {
+    const char *letters = (const char *)text.data;
+
+    if (text.size == 0 || (!isalpha(text.data[0]) && letters[0] != '/' && letters[0] != '_')) {
         return false;
     }
-    for (size_t i = 0; i < size; i++) {
-        if (!isalnum((unsigned char)text[i]) && strchr("/._*@+-", text[i]) == NULL) {
+    for (size_t i = 0; i < text.size; i++) {
+        if (!isalnum(text.data[i]) && bytes_find(BYTES_LITERAL("/._*@+-"), text.data[i]) < 0) {
             return false;
         }
     }
-    return !is_word_of_yaml(text);
+    return !is_word_of_yaml(letters);
 }
 
-static void write_text(struct buffer *out, const char *text, size_t size)
+/* Certificates, for example, are more readable as a block of lines. A block has no escapes, and one
+ * with empty lines at its end would need "..." after its document. */
+static bool is_block(struct bytes text)
 {
-    if (is_plain(text, size)) {
-        buffer_append(out, bytes_of(text, size));
-    } else {
-        json_escape(out, bytes_of(text, size));
-    }
-}
-
-/* Can it be written as a block of lines? Certificates, for example, are more readable that way. */
-static bool is_block(const char *text, size_t size)
-{
-    if (size < 2 || strlen(text) != size || text[0] == ' ' || text[0] == '\n' ||
-        strchr(text, '\n') == NULL || (text[size - 1] == '\n' && text[size - 2] == '\n')) {
-        return false;
-    }
-    for (size_t i = 0; i < size; i++) {
-        if (text[i] != '\n' && (text[i] < ' ' || text[i] > '~')) {
+    for (size_t i = 0; i < text.size; i++) {
+        if (text.data[i] != '\n' && (text.data[i] < ' ' || text.data[i] > '~')) {
             return false;
         }
     }
-    return true;
-}
-
-static void write_spaces(struct buffer *out, unsigned n)
-{
-    buffer_print(out, "%*s", (int)n, "");
-}
-
-static void write_block(struct buffer *out, const char *text, size_t size, unsigned indent)
-{
-    buffer_append_string(out, text[size - 1] == '\n' ? " |\n" : " |-\n");
-    while (*text != '\0') {
-        size_t n = strcspn(text, "\n");
-
-        if (n > 0) {
-            write_spaces(out, indent);
-            buffer_append(out, bytes_of(text, n));
-        }
-        buffer_append_byte(out, '\n');
-        text += n + (text[n] == '\n');
-    }
+    return bytes_find(text, '\n') > 0 && !bytes_ends_with(text, BYTES_LITERAL("\n\n"));
 }
 
 /* --- values ----------------------------------------------------------------------------------- */
 
-static void write_scalar(struct buffer *out, const json_t *value)
+/* is_made: the result of the function that initialized the event. */
+static void emit(yaml_emitter_t *emitter, yaml_event_t *event, int is_made)
 {
-    switch (json_typeof(value)) {
-    case JSON_STRING:
-        write_text(out, json_string_value(value), json_string_length(value));
-        break;
-    case JSON_INTEGER:
-        buffer_print(out, "%" JSON_INTEGER_FORMAT, json_integer_value(value));
-        break;
-    case JSON_REAL:
-        json_write(out, value); /* JSON keeps 7.0 a real number. */
-        break;
-    case JSON_OBJECT: /* Empty. */
-        buffer_append_string(out, "{}");
-        break;
-    case JSON_ARRAY:
-        buffer_append_string(out, "[]");
-        break;
-    case JSON_TRUE:
-    case JSON_FALSE:
-    case JSON_NULL:
-        buffer_append_string(out, json_is_null(value)   ? "null"
-                                  : json_is_true(value) ? "true"
-                                                        : "false");
-        break;
-    }
+    CHECK(is_made == 1 && yaml_emitter_emit(emitter, event) == 1);
 }
 
-/* Is it a short list of short texts, such as [pull, push]? */
-static bool is_flow(const json_t *list)
+static void write_scalar(yaml_emitter_t *emitter, struct bytes text, yaml_scalar_style_t style)
 {
-    size_t size = 0, i;
-    json_t *item;
+    yaml_event_t event;
 
-    json_array_foreach(list, i, item)
-    {
-        size += json_string_length(item) + 2;
-        if (!json_is_string(item) || !is_plain(json_string_value(item), json_string_length(item)) ||
-            size > FLOW_MAX) {
-            return false;
-        }
-    }
-    return true;
+    emit(emitter, &event,
+         yaml_scalar_event_initialize(&event, NULL, NULL, text.data, (int)text.size, 1, 1, style));
 }
 
-static void write_flow(struct buffer *out, const json_t *list)
+static void write_text(yaml_emitter_t *emitter, struct bytes text)
 {
-    json_t *item;
-    size_t i;
+    /* A file name, for example, may have bytes that libyaml refuses. */
+    uint8_t *valid = memory_alloc(3 * text.size + 1);
+    size_t size = 0;
 
-    buffer_append_string(out, " [");
-    json_array_foreach(list, i, item)
-    {
-        buffer_append_string(out, i > 0 ? ", " : "");
-        write_scalar(out, item);
+    for (size_t at = 0; at < text.size;) {
+        ucs4_t code;
+
+        at += (size_t)u8_mbtouc(&code, text.data + at, text.size - at);
+        size += (size_t)u8_uctomb(valid + size, code, 4);
     }
-    buffer_append_string(out, "]\n");
+    write_scalar(emitter, bytes_of(valid, size),
+                 is_plain(text)   ? YAML_PLAIN_SCALAR_STYLE
+                 : is_block(text) ? YAML_LITERAL_SCALAR_STYLE
+                                  : YAML_DOUBLE_QUOTED_SCALAR_STYLE);
+    free(valid);
 }
 
-static void write_value(struct buffer *out, const json_t *value, unsigned indent);
+static void write_value(yaml_emitter_t *emitter, const json_t *value);
 
-static void write_member(struct buffer *out, const char *key, const json_t *value, unsigned indent,
-                         bool *is_beside)
+static void write_object(yaml_emitter_t *emitter, const json_t *object)
 {
-    if (*is_beside) {
-        buffer_append_byte(out, ' ');
-    } else {
-        write_spaces(out, indent);
-    }
-    *is_beside = false;
-    write_text(out, key, strlen(key));
-    buffer_append_byte(out, ':');
-    write_value(out, value, indent + INDENT);
-}
-
-/* is_beside: the first member continues the current line, after the dash of a list. */
-static void write_object(struct buffer *out, const json_t *object, unsigned indent, bool is_beside)
-{
-    static const char *const names[] = {"kind", "name", "id", "type", "pipeline", "repositories"};
-    const size_t n_names = sizeof names / sizeof names[0];
+    static const char *const first[] = {"kind",     "name",         "id", "type",
+                                        "pipeline", "repositories", NULL};
+    yaml_event_t event;
     const char *key;
     json_t *value;
 
-    for (size_t i = 0; i < n_names; i++) {
-        value = json_object_get(object, names[i]);
+    emit(emitter, &event,
+         yaml_mapping_start_event_initialize(&event, NULL, NULL, 1, YAML_BLOCK_MAPPING_STYLE));
+    for (size_t i = 0; first[i] != NULL; i++) {
+        value = json_object_get(object, first[i]);
         if (value != NULL) {
-            write_member(out, names[i], value, indent, &is_beside);
+            write_text(emitter, bytes_of_string(first[i]));
+            write_value(emitter, value);
         }
     }
     json_object_foreach((json_t *)(uintptr_t)object, key, value)
     {
-        bool is_name = false;
-
-        for (size_t i = 0; i < n_names; i++) {
-            is_name = is_name || strcmp(key, names[i]) == 0;
-        }
-        if (!is_name) {
-            write_member(out, key, value, indent, &is_beside);
+        if (!name_is_listed(key, first)) {
+            write_text(emitter, bytes_of_string(key));
+            write_value(emitter, value);
         }
     }
+    emit(emitter, &event, yaml_mapping_end_event_initialize(&event));
 }
 
-static void write_list(struct buffer *out, const json_t *list, unsigned indent)
+/* A short list of short texts takes one line, as in [pull, push]. */
+static yaml_sequence_style_t style_of(const json_t *list)
 {
-    json_t *item;
-    size_t i;
+    size_t size = 0;
 
-    json_array_foreach(list, i, item)
-    {
-        write_spaces(out, indent);
-        buffer_append_byte(out, '-');
-        if (json_object_size(item) > 0) {
-            write_object(out, item, indent + INDENT, true);
-        } else {
-            write_value(out, item, indent + INDENT);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        struct bytes text = json_bytes(json_array_get(list, i));
+
+        size += text.size + 2;
+        if (!is_plain(text) || size > FLOW_MAX) {
+            return YAML_BLOCK_SEQUENCE_STYLE;
         }
     }
+    return YAML_FLOW_SEQUENCE_STYLE;
 }
 
-/* Write a value after "key:" or "-". indent: of the lines below. */
-static void write_value(struct buffer *out, const json_t *value, unsigned indent)
+static void write_value(yaml_emitter_t *emitter, const json_t *value)
 {
-    if (json_object_size(value) > 0) {
-        buffer_append_byte(out, '\n');
-        write_object(out, value, indent, false);
-    } else if (json_array_size(value) > 0 && is_flow(value)) {
-        write_flow(out, value);
-    } else if (json_array_size(value) > 0) {
-        buffer_append_byte(out, '\n');
-        write_list(out, value, indent);
-    } else if (json_is_string(value) &&
-               is_block(json_string_value(value), json_string_length(value))) {
-        write_block(out, json_string_value(value), json_string_length(value), indent);
+    yaml_event_t event;
+
+    if (json_is_object(value)) {
+        write_object(emitter, value);
+    } else if (json_is_array(value)) {
+        emit(emitter, &event,
+             yaml_sequence_start_event_initialize(&event, NULL, NULL, 1, style_of(value)));
+        for (size_t i = 0; i < json_array_size(value); i++) {
+            write_value(emitter, json_array_get(value, i));
+        }
+        emit(emitter, &event, yaml_sequence_end_event_initialize(&event));
+    } else if (json_is_string(value)) {
+        write_text(emitter, json_bytes(value));
     } else {
-        buffer_append_byte(out, ' ');
-        write_scalar(out, value);
-        buffer_append_byte(out, '\n');
+        char word[32]; /* As in JSON, which keeps 7.0 a real number. */
+        size_t size = json_dumpb(value, word, sizeof word, JSON_ENCODE_ANY);
+
+        write_scalar(emitter, bytes_of(word, size), YAML_PLAIN_SCALAR_STYLE);
     }
+}
+
+/* libyaml does not escape the characters that change the direction of text. They occur only within
+ * double quotes, and a piece has whole characters. */
+static int append_piece(void *out, unsigned char *piece, size_t size)
+{
+    for (struct bytes rest = bytes_of(piece, size); rest.size > 0;) {
+        ptrdiff_t end = bytes_find(rest, '\n');
+        struct bytes line = bytes_slice(rest, 0, end < 0 ? rest.size : (size_t)end);
+
+        controls_escape(out, line);
+        buffer_append_string(out, end < 0 ? "" : "\n");
+        rest = bytes_slice(rest, line.size + 1, SIZE_MAX);
+    }
+    return 1;
 }
 
 void yaml_write(struct buffer *out, const json_t *value)
 {
-    if (json_object_size(value) > 0) {
-        write_object(out, value, 0, false);
-    } else if (json_array_size(value) > 0) {
-        write_list(out, value, 0);
-    } else {
-        write_scalar(out, value);
-        buffer_append_byte(out, '\n');
-    }
+    yaml_emitter_t emitter;
+    yaml_event_t event;
+
+    CHECK(yaml_emitter_initialize(&emitter) == 1);
+    yaml_emitter_set_output(&emitter, append_piece, out);
+    yaml_emitter_set_unicode(&emitter, 1);
+    yaml_emitter_set_width(&emitter, -1);
+    emit(&emitter, &event, yaml_stream_start_event_initialize(&event, YAML_UTF8_ENCODING));
+    emit(&emitter, &event, yaml_document_start_event_initialize(&event, NULL, NULL, NULL, 1));
+    write_value(&emitter, value);
+    emit(&emitter, &event, yaml_document_end_event_initialize(&event, 1));
+    yaml_emitter_delete(&emitter);
 }

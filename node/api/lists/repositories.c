@@ -4,6 +4,7 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "base/text/letters.h"
 #include "node/access/decision.h"
 #include "node/api/lists/page.h"
 #include "node/api/lists/repository_rows.h"
@@ -75,12 +76,9 @@ static json_t *description_of(const struct listing *listing, struct bytes name,
     size_t n_entries = listing->rows.n < listing->page.n ? listing->rows.n : listing->page.n;
     json_t *whole = image_description(listing->txn, name, digest, ANNOTATIONS_READ_MAX / n_entries);
     struct bytes text = json_bytes(whole);
-    size_t size = text.size < DESCRIPTION_MAX ? text.size : DESCRIPTION_MAX;
+    size_t size = letters_start(text, DESCRIPTION_MAX).size;
     json_t *description;
 
-    while (size > 0 && size < text.size && (text.data[size] & 0xc0) == 0x80) {
-        size--; /* Not in the middle of a character. */
-    }
     description = size == 0 ? NULL
                             : json_sprintf(BYTES_FMT "%s", BYTES_ARG(bytes_slice(text, 0, size)),
                                            size < text.size ? "..." : "");

@@ -7,6 +7,7 @@
 #include "base/json.h"
 #include "base/random.h"
 #include "base/text/document.h"
+#include "base/text/letters.h"
 #include "node/access/image_key.h"
 #include "node/access/token.h"
 #include "node/api/operation.h"
@@ -76,12 +77,7 @@ static enum error read_database(struct api_call *call, struct scan_greeting *out
 
     error = error != OK ? error
                         : document_text(call->body, PLACE, "database_error", cause, call->why);
-    if (cause->size > SCAN_ERROR_MAX) {
-        cause->size = SCAN_ERROR_MAX;
-        while (cause->size > 0 && (cause->data[cause->size] & 0xc0) == 0x80) {
-            cause->size--; /* Not within a character. */
-        }
-    }
+    *cause = letters_start(*cause, SCAN_ERROR_MAX);
     if (error != OK || time.size == 0) {
         return error;
     }

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/memory.h"
+#include "base/text/letters.h"
 #include "node/core/traffic/request.h"
 #include "store/catalog/command.h"
 
@@ -54,11 +55,8 @@ void recent_close(struct recent *recent)
 /* Drops a character that would be cut in two at the end. */
 static void copy_text(char *out, size_t size, struct bytes text)
 {
-    size_t n = text.size < size ? text.size : size - 1;
+    size_t n = letters_start(text, size - 1).size;
 
-    while (n < text.size && n > 0 && (text.data[n] & 0xc0) == 0x80) {
-        n--;
-    }
     if (n > 0) {
         memcpy(out, text.data, n);
     }

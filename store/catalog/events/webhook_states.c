@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/pack.h"
+#include "base/text/letters.h"
 #include "store/catalog/apply.h"
 #include "store/catalog/command.h"
 #include "store/catalog/events/event_log.h"
@@ -26,12 +27,7 @@ static_assert((size_t)WEBHOOKS_MAX * (RECORD_MAX + WEBHOOK_NAME_MAX + 8) < WEBHO
 /* A text that is too long is cut between two characters. */
 static void sentence_pack(struct buffer *out, struct bytes text)
 {
-    size_t size = text.size < WEBHOOK_ERROR_MAX ? text.size : WEBHOOK_ERROR_MAX;
-
-    while (size > 0 && size < text.size && (text.data[size] & 0xc0) == 0x80) {
-        size--;
-    }
-    pack_string(out, bytes_slice(text, 0, size));
+    pack_string(out, letters_start(text, WEBHOOK_ERROR_MAX));
 }
 
 static void state_pack(struct buffer *out, const struct webhook_state *state)

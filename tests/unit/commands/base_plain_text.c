@@ -15,6 +15,7 @@ static void test_plain_text_line__however_it_was_saved(void **)
     assert_line(BYTES_LITERAL("s3cret\n"), "s3cret");
     assert_line(BYTES_LITERAL("s3cret\r\n"), "s3cret");
     assert_line(BYTES_LITERAL("s3cret\r"), "s3cret");
+    assert_line(BYTES_LITERAL("s3cret\rmore\r"), "s3cret");
     assert_line(BYTES_LITERAL("\xef\xbb\xbfs3cret\r\nmore\r\n"), "s3cret");
     assert_line(BYTES_LITERAL(" with blanks \n"), " with blanks ");
     assert_line(BYTES_LITERAL("caf\xc3\xa9\n"), "caf\xc3\xa9");
@@ -59,6 +60,7 @@ static void test_plain_text_decode__marks_go_and_the_rest_stays(void **)
         BYTES_LITERAL("a\ufeffb"),
         BYTES_LITERAL("\xff\xfes\0e"),        /* Cut off. */
         BYTES_LITERAL("\xff\xfes\0\x3d\xd8"), /* Half a pair. */
+        BYTES_LITERAL("s\0e\0c\0"),           /* No mark. */
         BYTES_LITERAL("\x30\x82\x01\0"),
     };
 
@@ -68,37 +70,32 @@ static void test_plain_text_decode__marks_go_and_the_rest_stays(void **)
     }
 }
 
-/* Every pair of characters, in each encoding, with and without a mark. */
+/* Every pair of characters, in both orders of bytes. */
 static void test_plain_text_decode__gives_the_text_that_was_saved(void **)
 {
     static const struct {
         const char *utf8;
-        uint32_t code, units[2];
-    } letters[] = {{"a", 'a', {'a'}},
-                   {"\u00f6", 0xf6, {0xf6}},
-                   {"\u4e0a", 0x4e0a, {0x4e0a}},
-                   {"\U0001f600", 0x1f600, {0xd83d, 0xde00}}};
+        uint16_t units[2];
+    } letters[] = {
+        {"a", {'a'}}, {"\u00f6", {0xf6}}, {"\u4e0a", {0x4e0a}}, {"\U0001f600", {0xd83d, 0xde00}}};
 
-    for (unsigned round = 0; round < 128; round++) {
-        const unsigned chosen[] = {0, 0, round & 3, 0, 0, round >> 2 & 3, 0};
-        size_t width = round & 16 ? 4 : 2, n = 0, size = 0;
-        uint32_t units[16] = {0xfeff};
-        uint8_t saved[64];
+    for (unsigned round = 0; round < 32; round++) {
+        const unsigned chosen[] = {round & 3, round >> 2 & 3};
+        uint16_t units[8] = {0xfeff};
+        size_t n = 1, size = 0;
+        uint8_t saved[16];
         struct buffer wanted;
 
         buffer_init(&wanted, 64);
-        n += (round & 32) != 0;
         for (size_t i = 0; i < sizeof chosen / sizeof chosen[0]; i++) {
             buffer_append_string(&wanted, letters[chosen[i]].utf8);
-            units[n++] = width == 4 ? letters[chosen[i]].code : letters[chosen[i]].units[0];
-            if (width == 2 && letters[chosen[i]].units[1] != 0) {
+            units[n++] = letters[chosen[i]].units[0];
+            if (letters[chosen[i]].units[1] != 0) {
                 units[n++] = letters[chosen[i]].units[1];
             }
         }
-        for (; size < n * width; size++) {
-            size_t byte = round & 64 ? width - 1 - size % width : size % width;
-
-            saved[size] = (uint8_t)(units[size / width] >> 8 * byte);
+        for (; size < 2 * n; size++) {
+            saved[size] = (uint8_t)(units[size / 2] >> 8 * (round & 16 ? 1 - size % 2 : size % 2));
         }
         assert_decoded(bytes_of(saved, size), buffer_view(&wanted));
         buffer_release(&wanted);

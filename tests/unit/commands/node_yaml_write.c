@@ -54,6 +54,10 @@ static void test_yaml_write__is_read_as_it_was(void **)
         "{\"lists\": [[\"a\"], [[1, 2], []], {}]}",
         "{\"on\": 1, \"a key\": 2, \"3\": 3}",
         "{\"value\": 7.0}",
+        "{\"a\": \"no\", \"b\": \"007\", \"c\": \"1.10\", \"d\": \"~\", \"\": \"\", \"<<\": 1}",
+        "{\"a\": \" a\\nb\", \"b\": \"a \\nb \", \"c\": \"\\n\", \"d\": \"a\\n---\\n\", \"a\\nb\": "
+        "1}",
+        "{\"a\": \"\\ud83d\\ude00\", \"b\": \"a\\r\\nb\", \"c\": -2.2250738585072014e-308}",
     };
 
     for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
@@ -88,11 +92,11 @@ static void test_yaml_write__is_for_people(void **)
                 "\"dev/**\"}]}]}");
 
     assert_string_equal(buffer_string(&text), "groups:\n"
-                                              "  - name: web\n"
-                                              "    members: [ann, ci]\n"
-                                              "    bindings:\n"
-                                              "      - repositories: dev/**\n"
-                                              "        actions: [pull]\n");
+                                              "- name: web\n"
+                                              "  members: [ann, ci]\n"
+                                              "  bindings:\n"
+                                              "  - repositories: dev/**\n"
+                                              "    actions: [pull]\n");
     buffer_release(&text);
 }
 
@@ -102,8 +106,8 @@ static void test_yaml_write__takes_any_value(void **)
         {"{}", "{}\n"},
         {"[]", "[]\n"},
         {"null", "null\n"},
-        {"\"a\\nb\"", "\"a\\u000ab\"\n"},
-        {"[{\"a\": 1, \"b\": 2}, [3], \"x\"]", "- a: 1\n  b: 2\n-\n  - 3\n- x\n"},
+        {"\"a\\nb\"", "|-\n  a\n  b\n"},
+        {"[{\"a\": 1, \"b\": 2}, [3], \"x\"]", "- a: 1\n  b: 2\n- - 3\n- x\n"},
     };
 
     for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
@@ -114,6 +118,19 @@ static void test_yaml_write__takes_any_value(void **)
     }
 }
 
+static void test_yaml_write__lets_no_text_steer_a_terminal(void **)
+{
+    struct buffer text = written("[\"\\u001b[2J\\n\\u009b \\u202e \\u00e4\"]");
+    json_t *name = json_string_nocheck("f\xfcr");
+
+    assert_string_equal(buffer_string(&text), "- \"\\e[2J\\n\\x9B \\u202e \u00e4\"\n");
+    buffer_clear(&text);
+    yaml_write(&text, name);
+    assert_string_equal(buffer_string(&text), "\"f\ufffdr\"\n");
+    json_decref(name);
+    buffer_release(&text);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -121,6 +138,7 @@ int main(void)
         cmocka_unit_test(test_yaml_write__keeps_every_character),
         cmocka_unit_test(test_yaml_write__is_for_people),
         cmocka_unit_test(test_yaml_write__takes_any_value),
+        cmocka_unit_test(test_yaml_write__lets_no_text_steer_a_terminal),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -78,6 +78,7 @@ static void test_webhook_sign__says_what_is_wrong_with_a_secret(void **)
         struct bytes content;
         const char *word;
     } cases[] = {{BYTES_LITERAL("\xff\xfew\0h"), "UTF-16"},
+                 {BYTES_LITERAL("w\0h\0"), "lacks its byte-order mark"},
                  {BYTES_LITERAL("\n"), "empty"},
                  {BYTES_LITERAL(""), "empty"},
                  {BYTES_LITERAL("whsec_"), "whsec_"},

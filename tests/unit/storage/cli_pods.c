@@ -41,7 +41,7 @@ static enum error read_text(struct bytes text, struct pods *pods, char images[64
     return error;
 }
 
-static void test_pods__every_encoding_gives_the_same(void **)
+static void test_pods__only_utf8_and_marked_utf16_are_read(void **)
 {
     static const char text[] = LIST "\r\n" POD;
 
@@ -62,9 +62,13 @@ static void test_pods__every_encoding_gives_the_same(void **)
                                    (uint8_t)(unit >> 8 * (is_big_endian ? width - 1 - k : k)));
             }
         }
-        assert_int_equal(read_text(buffer_view(&file), &pods, images), OK);
-        assert_int_equal(pods.n_pods, 3);
-        assert_string_equal(images, "B= A=a1 V=v1 ");
+        if (width == 1 || (width == 2 && has_mark)) {
+            assert_int_equal(read_text(buffer_view(&file), &pods, images), OK);
+            assert_int_equal(pods.n_pods, 3);
+            assert_string_equal(images, "B= A=a1 V=v1 ");
+        } else {
+            assert_int_equal(read_text(buffer_view(&file), &pods, images), ERROR_INVALID);
+        }
         buffer_release(&file);
     }
 }
@@ -95,7 +99,7 @@ static void test_pods__other_texts_are_refused(void **)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_pods__every_encoding_gives_the_same),
+        cmocka_unit_test(test_pods__only_utf8_and_marked_utf16_are_read),
         cmocka_unit_test(test_pods__a_list_that_is_cut_anywhere_is_a_fault),
         cmocka_unit_test(test_pods__other_texts_are_refused),
     };

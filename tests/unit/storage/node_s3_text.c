@@ -249,6 +249,7 @@ static const char *secret_in(const char *file)
 static void test_keys__of_a_file_are_chosen_by_the_place(void **)
 {
     assert_string_equal(secret_in("a:new https://new/\r\na:old"), "new");
+    assert_string_equal(secret_in("a:new https://new/\ra:old\r"), "new");
     assert_string_equal(secret_in("a:old\na:other https://new.example\na:c https://new/c"), "old");
     assert_string_equal(secret_in("a:b https://new/b\na:new https://new"), "b");
     assert_string_equal(secret_in("a:other https://other"), "");
