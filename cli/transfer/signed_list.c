@@ -57,9 +57,9 @@ enum error signed_keys_read(const char *path, struct signed_key out[SIGNED_KEYS_
     struct buffer text;
     enum error error = plain_text_read("", path, KEY_FILE_MAX, &text, why);
 
-    error = error != OK ? error : plain_text(&(struct bytes){text.data, text.size}, why);
     if (error == OK) {
-        error = parse_keys(buffer_string(&text), out, n, why);
+        error = plain_text(&(struct bytes){text.data, text.size}, why);
+        error = error != OK ? error : parse_keys(buffer_string(&text), out, n, why);
         if (error != OK) {
             reason_prefix(why, "%s", path);
         }

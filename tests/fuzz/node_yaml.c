@@ -29,16 +29,19 @@ static void translate(const json_t *document)
     }
 }
 
-/* What is written is never read as another value. */
-static void write_and_read(const json_t *value)
+/* Any text reads back as it was written. */
+static void write_and_read(struct bytes input)
 {
+    json_t *value = json_pack("{s:s%}", "text", (const char *)input.data, input.size), *back = NULL;
     struct reason why = {""};
     struct buffer text;
-    json_t *back = NULL;
 
     buffer_init(&text, SIZE_MAX / 8);
-    yaml_write(&text, value);
-    CHECK(yaml_to_json(buffer_view(&text), &back, &why) != OK || json_equal(value, back));
+    if (value != NULL && bytes_find(input, '\0') < 0) {
+        yaml_write(&text, value);
+        CHECK(yaml_to_json(buffer_view(&text), &back, &why) == OK && json_equal(value, back));
+    }
+    json_decref(value);
     json_decref(back);
     buffer_release(&text);
 }
@@ -49,13 +52,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct buffer text;
     json_t *value;
 
+    write_and_read(bytes_of(data, size));
     buffer_init(&text, size + 1);
     buffer_append(&text, bytes_of(data, size));
     plain_text_decode(&text);
     if (yaml_to_json(buffer_view(&text), &value, &why) == OK) {
         CHECK(value != NULL);
         translate(value);
-        write_and_read(value);
         json_decref(value);
     }
     if (yaml_all_to_json(buffer_view(&text), &value, &why) == OK) {

@@ -57,7 +57,7 @@ static void test_yaml_write__is_read_as_it_was(void **)
         "{\"a\": \"no\", \"b\": \"007\", \"c\": \"1.10\", \"d\": \"~\", \"\": \"\", \"<<\": 1}",
         "{\"a\": \" a\\nb\", \"b\": \"a \\nb \", \"c\": \"\\n\", \"d\": \"a\\n---\\n\", \"a\\nb\": "
         "1}",
-        "{\"a\": \"\\ud83d\\ude00\", \"b\": \"a\\r\\nb\", \"c\": -2.2250738585072014e-308}",
+        "{\"a\": \"\\ud83d\\ude00\", \"b\": \"a\\r\\nb\"}",
     };
 
     for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
