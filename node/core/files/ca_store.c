@@ -302,7 +302,8 @@ enum error ca_store_load(const struct ca_source *source, struct ca_store *out, s
     }
     if (error == OK && out->x509 == NULL) {
         error = fail(why, ERROR_INVALID,
-                     "%s is damaged, or contains no certificate (PEM: -----BEGIN CERTIFICATE)",
+                     "%s is damaged, or contains no certificate: it must be PEM "
+                     "(-----BEGIN CERTIFICATE), saved as UTF-8",
                      source->file);
     }
     content_release(&content);

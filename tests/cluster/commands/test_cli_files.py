@@ -136,7 +136,7 @@ def test_an_export_is_what_was_written_and_sets_up_an_empty_cluster(node, schema
     exported = list(yaml.safe_load_all(stream))
     assert [document for document in exported if document.get("name") != "admin"] == DOCUMENTS
     assert {document["kind"] for document in exported} == set(schema.schema["properties"]["kind"]["enum"])
-    assert stream.startswith("kind: directory\nname: corp\n") and "- id: young\n        type: age\n" in stream
+    assert stream.startswith("kind: directory\nname: corp\n") and "- id: young\n    type: age\n" in stream
     for document in exported:
         schema.validate(document)
         assert not schema.is_valid({**document, "unknown": 1})
