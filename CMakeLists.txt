@@ -28,7 +28,8 @@ function(add_library_of name)
     target_link_libraries(caisson_${name} PRIVATE caisson_warnings PUBLIC caisson_flags ${ARGN})
 endfunction()
 
-add_library_of(base PkgConfig::UV PkgConfig::OPENSSL PkgConfig::CRYPT PkgConfig::JANSSON msgpack Threads::Threads)
+add_library_of(base PkgConfig::UV PkgConfig::OPENSSL PkgConfig::CRYPT PkgConfig::JANSSON msgpack unistring
+    Threads::Threads)
 add_library_of(raft caisson_base raft)
 add_library_of(store caisson_base PkgConfig::LMDB)
 add_library_of(promotion caisson_store PkgConfig::JANSSON PkgConfig::ZLIB)
@@ -95,7 +96,7 @@ if(NOT CAISSON_SANITIZE)
     add_executable(caisson-credential-provider cli/program/credential_provider_main.c)
     target_compile_options(caisson-credential-provider PRIVATE -iquote ${CMAKE_SOURCE_DIR})
     target_link_libraries(caisson-credential-provider PRIVATE caisson_warnings caisson_flags
-        $<TARGET_FILE:caisson_cli> $<TARGET_FILE:caisson_base> jansson m)
+        $<TARGET_FILE:caisson_cli> $<TARGET_FILE:caisson_base> unistring jansson m)
     set_target_properties(caisson-credential-provider PROPERTIES CAISSON_STATIC ON)
     add_dependencies(caisson caisson-credential-provider)
     include(cmake/install.cmake)

@@ -38,6 +38,11 @@ find_library(MSGPACK_LIBRARY NAMES libmsgpackc.a libmsgpack-c.a REQUIRED)
 add_library(msgpack INTERFACE)
 target_link_libraries(msgpack INTERFACE ${MSGPACK_LIBRARY})
 
+# Static for the same reason. libcurl loads the shared one, perhaps of another version, and must not see this one.
+find_library(UNISTRING_LIBRARY NAMES libunistring.a REQUIRED)
+add_library(unistring INTERFACE)
+target_link_libraries(unistring INTERFACE ${UNISTRING_LIBRARY} -Wl,--exclude-libs,libunistring.a)
+
 # Static, too. Debian 13 has it as a library, Debian 12 as C sources inside node-llhttp. These are built here without
 # warnings, because they are not ours.
 find_library(LLHTTP_LIBRARY NAMES libllhttp.a)

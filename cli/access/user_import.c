@@ -197,15 +197,8 @@ static int import_all(struct import *import, struct bytes text)
 
     import->text = text;
     while (text.size > 0 && code == CLI_OK) {
-        ptrdiff_t end = bytes_find(text, '\n');
-        size_t size = end < 0 ? text.size : (size_t)end;
-
-        struct bytes line = bytes_slice(text, 0, size);
-
-        line.size -= bytes_ends_with(line, BYTES_LITERAL("\r"));
         import->line++;
-        code = import_line(import, bytes_trim(line));
-        text = bytes_slice(text, end < 0 ? size : size + 1, text.size);
+        code = import_line(import, bytes_trim(plain_text_take_line(&text)));
     }
     print_result(import);
     return code != CLI_OK || import->n_refused == 0 ? code : CLI_FAILED;

@@ -24,7 +24,8 @@ def ask(cluster, run, tmp_path):
     ("windows", f"{PASSWORD}\r\n".encode()),
     ("notepad", codecs.BOM_UTF8 + f"{PASSWORD}\r\n\r\n".encode()),
     ("powershell", f"{PASSWORD}\r\n".encode("utf-16")),
-    ("utf-16", PASSWORD.encode("utf-16-be")),
+    ("utf-16", codecs.BOM_UTF16_BE + PASSWORD.encode("utf-16-be")),
+    ("lone-cr", f"{PASSWORD}\r\r".encode()),
 ])
 def test_a_password_is_the_same_however_it_was_saved(cluster, run, ask, tmp_path, name, content):
     saved, plain = tmp_path / "saved", tmp_path / "plain"
@@ -40,6 +41,8 @@ def test_a_password_is_the_same_however_it_was_saved(cluster, run, ask, tmp_path
 
 @pytest.mark.parametrize("name, content, words", [
     ("cut-off", PASSWORD.encode("utf-16")[:-1], "UTF-16"),
+    ("no-mark", PASSWORD.encode("utf-16-le"), "lacks its byte-order mark"),
+    ("utf-32", PASSWORD.encode("utf-32"), "UTF-32"),
     ("latin-1", PASSWORD.encode("latin-1"), "not UTF-8"),
     ("empty", b"", "1 to 12,288 bytes"),
     ("mark", codecs.BOM_UTF8 + b"\r\n", "1 to 12,288 bytes"),
@@ -117,7 +120,9 @@ def test_settings_that_cannot_be_read_stop_the_command(ask, tmp_path):
     assert result.returncode == 64 and "teams: No such file" in result.stderr
 
 
-def test_a_refused_line_of_htpasswd_names_what_nobody_sees(ask, tmp_path):
-    (tmp_path / "htpasswd").write_text("# users\r\nann\u200b:x\r\n", encoding="utf-16")
+@pytest.mark.parametrize("end", ["\r\n", "\r"])
+def test_a_refused_line_of_htpasswd_names_what_nobody_sees(ask, tmp_path, end):
+    (tmp_path / "htpasswd").write_text(f"# users{end}ann\u200b:x{end}", encoding="utf-16")
     refused = ask("user", "import", "--htpasswd", tmp_path / "htpasswd")
-    assert refused.returncode == 1 and "line 2, column 4 has a zero-width space" in refused.stderr, refused.stderr
+    assert refused.returncode == 1, refused.stderr
+    assert "line 2, column 4 has an invisible character (U+200B)" in refused.stderr, refused.stderr

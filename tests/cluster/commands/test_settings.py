@@ -76,7 +76,7 @@ def test_what_was_exported_is_no_difference(filled, tmp_path):
     folder = export(filled, tmp_path / "settings")
     assert diff(filled, folder, "--prune", code=0) == []
     assert "already match the files" in command.run(filled, "config", "apply", "-f", str(folder), "--prune")
-    assert "  - name: web\n" in (folder / "groups.yaml").read_text()
+    assert "\n- name: web\n" in (folder / "groups.yaml").read_text()
     assert {"repositories": "scratch/**", "kept": "90061s"} in listed(filled, "untagged")
     texts = "".join(path.read_text() for path in folder.iterdir())
     assert "ann's password" not in texts and "hash" not in texts
