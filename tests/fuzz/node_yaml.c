@@ -5,6 +5,7 @@
 #include "base/error.h"
 #include "base/plain_text.h"
 #include "node/api/forms/form.h"
+#include "node/api/forms/yaml_write.h"
 #include "node/api/yaml_json.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -28,12 +29,30 @@ static void translate(const json_t *document)
     }
 }
 
+/* Any text reads back as it was written. */
+static void write_and_read(struct bytes input)
+{
+    json_t *value = json_pack("{s:s%}", "text", (const char *)input.data, input.size), *back = NULL;
+    struct reason why = {""};
+    struct buffer text;
+
+    buffer_init(&text, SIZE_MAX / 8);
+    if (value != NULL && bytes_find(input, '\0') < 0) {
+        yaml_write(&text, value);
+        CHECK(yaml_to_json(buffer_view(&text), &back, &why) == OK && json_equal(value, back));
+    }
+    json_decref(value);
+    json_decref(back);
+    buffer_release(&text);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct reason why;
     struct buffer text;
     json_t *value;
 
+    write_and_read(bytes_of(data, size));
     buffer_init(&text, size + 1);
     buffer_append(&text, bytes_of(data, size));
     plain_text_decode(&text);
