@@ -28,12 +28,13 @@ function(add_library_of name)
     target_link_libraries(caisson_${name} PRIVATE caisson_warnings PUBLIC caisson_flags ${ARGN})
 endfunction()
 
-add_library_of(base PkgConfig::UV PkgConfig::OPENSSL PkgConfig::CRYPT PkgConfig::JANSSON msgpack Threads::Threads)
+add_library_of(base PkgConfig::UV PkgConfig::OPENSSL PkgConfig::CRYPT PkgConfig::JANSSON PkgConfig::CURL msgpack
+    Threads::Threads)
 add_library_of(raft caisson_base raft)
 add_library_of(store caisson_base PkgConfig::LMDB)
 add_library_of(promotion caisson_store PkgConfig::JANSSON PkgConfig::ZLIB)
 add_library_of(node caisson_promotion caisson_raft llhttp PkgConfig::CURL PkgConfig::YAML PkgConfig::MD4C
-    PkgConfig::EXPAT PkgConfig::ZLIB)
+    PkgConfig::EXPAT PkgConfig::ZLIB archive)
 add_library_of(cli caisson_node PkgConfig::ZLIB PkgConfig::ZSTD)
 
 set_property(SOURCE cli/program/program.c PROPERTY COMPILE_DEFINITIONS CAISSON_IS_RELEASE=${CAISSON_IS_RELEASE})

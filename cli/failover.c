@@ -12,6 +12,7 @@
 #include "cli/server.h"
 #include "node/core/host.h"
 #include "node/core/peers/node_name.h"
+#include "node/core/peers/url_place.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -139,7 +140,7 @@ void cli_failover_learn(const struct own_key *key)
 static bool lists(const json_t *urls, const char *host)
 {
     for (size_t i = 0; i < json_array_size(urls); i++) {
-        if (strcasecmp(strstr(json_string_value(json_array_get(urls, i)), "://") + 3, host) == 0) {
+        if (strcasecmp(url_without_scheme(json_string_value(json_array_get(urls, i))), host) == 0) {
             return true;
         }
     }

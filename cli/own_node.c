@@ -17,6 +17,7 @@
 #include "node/core/peers/admin_route.h"
 #include "node/core/peers/environment_proxy.h"
 #include "node/core/peers/node_name.h"
+#include "node/core/peers/url_place.h"
 #include "node/core/secret_file.h"
 #include "node/serve/addresses.h"
 
@@ -208,7 +209,7 @@ static bool is_url_of(const char *server, const struct config *config)
     bool is_own;
 
     local_url(config, url);
-    own = strstr(url, "://") + 3;
+    own = url_without_scheme(url);
     is_own = strcmp(host, own) == 0 ||
              (strcmp(config->listen, CLI_PATH(ADDRESS_ALL "%s", port)) == 0 &&
               strcmp(host, CLI_PATH("[::1]%s", port)) == 0) ||

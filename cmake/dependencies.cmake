@@ -38,6 +38,11 @@ find_library(MSGPACK_LIBRARY NAMES libmsgpackc.a libmsgpack-c.a REQUIRED)
 add_library(msgpack INTERFACE)
 target_link_libraries(msgpack INTERFACE ${MSGPACK_LIBRARY})
 
+# Static, because only its tar reader is used, and the shared library would load libxml2, ICU and more at every start.
+find_library(ARCHIVE_LIBRARY NAMES libarchive.a REQUIRED)
+add_library(archive INTERFACE)
+target_link_libraries(archive INTERFACE ${ARCHIVE_LIBRARY})
+
 # Static, too. Debian 13 has it as a library, Debian 12 as C sources inside node-llhttp. These are built here without
 # warnings, because they are not ours.
 find_library(LLHTTP_LIBRARY NAMES libllhttp.a)

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/controls.h"
 #include "base/error.h"
+#include "base/escape.h"
 #include "base/memory.h"
 #include "base/random.h"
 #include "base/sha256.h"
@@ -16,7 +17,6 @@
 #include "cli/report.h"
 
 #include <arpa/inet.h>
-#include <ctype.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <stdio.h>
@@ -85,21 +85,10 @@ static bool read_head(int client, char head[REQUEST_MAX])
     return strstr(head, "\r\n\r\n") != NULL;
 }
 
-/* Undo the escapes of a query's value. */
-static void read_refusal(const char *text, struct reason *out)
+static void read_refusal(char *text, struct reason *out)
 {
-    size_t n = 0;
-
-    for (; *text != '\0' && n < sizeof out->text - 1; text++) {
-        if (text[0] == '%' && isxdigit((unsigned char)text[1]) &&
-            isxdigit((unsigned char)text[2])) {
-            out->text[n++] = (char)strtoul((const char[]){text[1], text[2], '\0'}, NULL, 16);
-            text += 2;
-        } else {
-            out->text[n++] = *text;
-        }
-    }
-    out->text[n] = '\0';
+    escape_undo(text, strlen(text));
+    snprintf(out->text, sizeof out->text, "%s", text);
     controls_hide(out->text);
 }
 

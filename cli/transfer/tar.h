@@ -3,26 +3,16 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
-#include "base/tar_block.h"
+#include "node/content/tar_reader.h"
 
 #include <stdint.h>
 
 /* tar archives, read in place: an entry is the offset and the size of its content in the file.
- * Supports the formats of GNU tar, bsdtar, Go's archive/tar and Python: ustar, pax, and GNU's long
- * names and large sizes. Nothing is unpacked, so a path cannot cause harm. */
+ * Nothing is unpacked, so a path cannot cause harm. */
 
 constexpr unsigned TAR_PATH_MAX = 1000;
 
-enum tar_kind { TAR_FILE, TAR_DIRECTORY, TAR_LINK, TAR_OTHER };
-
-struct tar_entry {
-    enum tar_kind kind;
-    const char *path; /* Without a leading "./"; valid during the call. */
-    const char *link; /* The target of a link; "" if it is longer than 100 bytes. */
-    uint64_t offset, size;
-};
-
-/* An error ends the reading. */
+/* The path has no leading "./", and the content lies inside the file. An error ends the reading. */
 typedef enum error (*tar_visit)(void *data, const struct tar_entry *entry, struct reason *why);
 
 /* Visit all entries, in order. ERROR_UNSUPPORTED: not a tar archive, or one with sparse
@@ -37,8 +27,6 @@ enum error tar_check_start(int descriptor, struct reason *why);
 
 /* Append the header of a file. Its content follows, then tar_padding() zeros. */
 void tar_header(struct buffer *out, const char *path, uint64_t size);
-/* The number of padding bytes up to the next block. */
-size_t tar_padding(uint64_t size);
 /* Append the end of an archive. */
 void tar_end(struct buffer *out);
 

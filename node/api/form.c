@@ -2,31 +2,18 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/escape.h"
 
-#include <ctype.h>
-
-static unsigned digit_of(uint8_t c)
-{
-    return isdigit(c) ? c - (unsigned)'0' : (unsigned)(tolower(c) - 'a') + 10;
-}
+#include <stdlib.h>
+#include <string.h>
 
 static bool decode(struct bytes text, struct buffer *out)
 {
-    size_t from = out->size;
+    char *copy = bytes_to_string(text);
 
-    for (size_t i = 0; i < text.size; i++) {
-        uint8_t c = text.data[i] == '+' ? ' ' : text.data[i];
-
-        if (c == '%') {
-            if (i + 2 >= text.size || !isxdigit(text.data[i + 1]) || !isxdigit(text.data[i + 2])) {
-                buffer_set_size(out, from);
-                return false;
-            }
-            c = (uint8_t)(digit_of(text.data[i + 1]) << 4 | digit_of(text.data[i + 2]));
-            i += 2;
-        }
-        buffer_append(out, bytes_of(&c, 1));
-    }
+    buffer_append(out, bytes_of(copy, escape_undo(copy, text.size)));
+    explicit_bzero(copy, text.size); /* It may be a password. */
+    free(copy);
     return buffer_status(out) == OK;
 }
 

@@ -2,9 +2,9 @@
 
 #include "base/assert.h"
 #include "base/memory.h"
-#include "base/tar_block.h"
+#include "node/content/tar_reader.h"
 
-#include <stdio.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,15 +12,48 @@
 #include <zlib.h>
 
 constexpr int GZIP_WINDOW_BITS = 16 + MAX_WBITS;
-constexpr unsigned EXTENSION_MAX = 4096; /* Bytes that are read of an extended header. */
 
 struct chart_archive {
     z_stream stream;
+    int state;   /* The last result of inflate(). */
+    uint64_t at; /* Bytes that were unpacked. */
     size_t *room;
-    uint64_t left, padding; /* The unread bytes of the current entry, and those after it. */
-    char path[EXTENSION_MAX + 1];
-    bool has_long_path; /* An extended header has set the path of the next entry. */
+    struct tar_reader *tar;
+    struct buffer path;
 };
+
+/* A tar_source. Damage is reported only when the bytes before it have been used. */
+static enum error unpack(void *data, void *out, size_t size, uint64_t offset, size_t *n,
+                         struct reason *)
+{
+    struct chart_archive *archive = data;
+    z_stream *stream = &archive->stream;
+
+    while (archive->at <= offset) {
+        size_t most = archive->at < offset && offset - archive->at < size
+                          ? (size_t)(offset - archive->at)
+                          : size;
+
+        if (archive->state == Z_STREAM_END && stream->avail_in == 0) {
+            *n = 0;
+            return archive->at == offset ? OK : ERROR_INVALID;
+        }
+        if (archive->state == Z_STREAM_END) { /* Another member follows. */
+            archive->state = inflateReset(stream);
+        }
+        if (archive->state != Z_OK || *archive->room == 0) {
+            return archive->state != Z_OK ? ERROR_INVALID : ERROR_TOO_LARGE;
+        }
+        most = most < *archive->room ? most : *archive->room;
+        stream->next_out = out;
+        stream->avail_out = (uInt)most;
+        archive->state = inflate(stream, Z_NO_FLUSH);
+        *n = most - stream->avail_out;
+        *archive->room -= *n;
+        archive->at += *n;
+    }
+    return OK;
+}
 
 struct chart_archive *chart_archive_open(struct bytes packed, size_t *room)
 {
@@ -29,123 +62,64 @@ struct chart_archive *chart_archive_open(struct bytes packed, size_t *room)
     archive->stream.next_in = packed.data;
     archive->stream.avail_in = (uInt)packed.size;
     archive->room = room;
+    archive->tar = tar_reader_open(unpack, archive, NULL);
+    buffer_init(&archive->path, PATH_MAX);
     CHECK(inflateInit2(&archive->stream, GZIP_WINDOW_BITS) == Z_OK);
     return archive;
 }
 
 void chart_archive_close(struct chart_archive *archive)
 {
+    tar_reader_close(archive->tar);
+    buffer_release(&archive->path);
     inflateEnd(&archive->stream);
     free(archive);
 }
 
-/* Unpack exactly size bytes, which must not exceed UINT_MAX. */
-static enum error unpack(struct chart_archive *archive, void *out, size_t size)
+static enum error chart_error(enum error error)
 {
-    z_stream *stream = &archive->stream;
-    int result;
-
-    if (size > *archive->room) {
-        return ERROR_TOO_LARGE;
-    }
-    *archive->room -= size;
-    stream->next_out = out;
-    stream->avail_out = (uInt)size;
-    /* All input is available, so one call fills the output unless the archive ends or is bad. */
-    result = inflate(stream, Z_NO_FLUSH);
-    return (result == Z_OK || result == Z_STREAM_END) && stream->avail_out == 0 ? OK
-                                                                                : ERROR_INVALID;
-}
-
-/* Unpack size bytes and append them to out. If out is NULL, they are skipped. */
-static enum error unpack_content(struct chart_archive *archive, uint64_t size, struct buffer *out)
-{
-    uint8_t piece[32 * TAR_BLOCK];
-    enum error error = OK;
-
-    while (size > 0 && error == OK) {
-        size_t n = size < sizeof piece ? (size_t)size : sizeof piece;
-
-        error = unpack(archive, piece, n);
-        if (error == OK && out != NULL) {
-            buffer_append(out, bytes_of(piece, n));
-        }
-        size -= n;
-    }
-    return error;
+    return error == ERROR_CORRUPT || error == ERROR_UNSUPPORTED ? ERROR_INVALID : error;
 }
 
 enum error chart_archive_read(struct chart_archive *archive, size_t max, struct buffer *out)
 {
-    uint64_t n = archive->left < max ? archive->left : max;
-
-    archive->left -= n;
-    return unpack_content(archive, n, out);
+    return chart_error(tar_reader_content(archive->tar, max, out));
 }
 
-/* The type 'L' is a long name of GNU tar, and 'x' has records such as "30 path=NAME\n". */
-static enum error read_long_path(struct chart_archive *archive, uint8_t type)
+/* As Helm does, this drops the first part of the path, cleans the rest, and takes a backslash for a
+ * slash. It refuses "..", which no tool writes into a chart. */
+static enum error clean_path(const char *path, struct buffer *out)
 {
-    struct buffer text;
-    const char *path;
-    enum error error;
+    const char *at = path + strcspn(path, strchr(path, '\\') != NULL ? "\\" : "/");
 
-    buffer_init(&text, EXTENSION_MAX + 1);
-    error = chart_archive_read(archive, EXTENSION_MAX, &text);
-    path = type == 'L' ? buffer_string(&text) : strstr(buffer_string(&text), " path=");
-    if (error == OK && path != NULL) {
-        path += type == 'L' ? 0 : strlen(" path=");
-        snprintf(archive->path, sizeof archive->path, "%.*s", (int)strcspn(path, "\n"), path);
-        archive->has_long_path = true;
-    }
-    buffer_release(&text);
-    return error;
-}
+    buffer_clear(out);
+    while (*at != '\0') {
+        struct bytes part = bytes_of(at + 1, strcspn(at + 1, "/\\"));
 
-static enum error read_header(struct chart_archive *archive, uint8_t header[TAR_BLOCK])
-{
-    enum error error = unpack_content(archive, archive->left + archive->padding, NULL);
-
-    error = error != OK ? error : unpack(archive, header, TAR_BLOCK);
-    if (error != OK) {
-        return error;
+        if (bytes_equal_string(part, "..")) {
+            return ERROR_INVALID;
+        }
+        if (part.size > 0 && !bytes_equal_string(part, ".")) {
+            buffer_append_string(out, out->size > 0 ? "/" : "");
+            buffer_append(out, part);
+        }
+        at += 1 + part.size;
     }
-    if (tar_block_is_end(header)) {
-        return ERROR_NOT_FOUND;
-    }
-    if (!tar_block_size(header, &archive->left)) {
-        return ERROR_INVALID;
-    }
-    archive->padding = -archive->left % TAR_BLOCK;
-    return OK;
+    return strlen(path) < PATH_MAX ? OK : ERROR_INVALID;
 }
 
 enum error chart_archive_next(struct chart_archive *archive, const char **path, uint64_t *size)
 {
-    uint8_t header[TAR_BLOCK];
+    struct tar_entry entry;
     enum error error;
 
-    while ((error = read_header(archive, header)) == OK) {
-        uint8_t type = tar_block_type(header);
-        const char *slash;
-
-        if (type == 'x' || type == 'L') {
-            error = read_long_path(archive, type);
-            if (error != OK) {
-                break;
-            }
-            continue;
-        }
-        if (!archive->has_long_path) {
-            tar_block_path(header, archive->path);
-        }
-        archive->has_long_path = false;
-        slash = strchr(archive->path, '/');
-        if (slash != NULL && (type == '0' || type == '\0')) {
-            *path = slash + 1;
-            *size = archive->left;
-            break;
-        }
+    do {
+        error = tar_reader_next(archive->tar, &entry);
+        error = error != OK ? chart_error(error) : clean_path(entry.path, &archive->path);
+    } while (error == OK && (entry.kind != TAR_FILE || archive->path.size == 0));
+    if (error == OK) {
+        *path = buffer_string(&archive->path);
+        *size = entry.size;
     }
     return error;
 }

@@ -2,11 +2,11 @@
 
 #include "base/bytes.h"
 #include "base/controls.h"
+#include "base/escape.h"
 #include "base/memory.h"
 #include "node/core/peers/retry.h"
 #include "node/s3/xml.h"
 
-#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -284,20 +284,9 @@ static bool document_cb(void *data, const char *path, const char *text)
 /* Undo encoding-type=url in place. A key with a NUL is left encoded: it is none of ours. */
 static void decode(char *key)
 {
-    char *out = key;
-
-    for (const char *in = key; *in != '\0'; in++) {
-        bool is_code = in[0] == '%' && isxdigit((uint8_t)in[1]) && isxdigit((uint8_t)in[2]) &&
-                       strncmp(in, "%00", 3) != 0;
-
-        if (is_code) {
-            *out++ = (char)strtoul((char[]){in[1], in[2], '\0'}, NULL, 16);
-            in += 2;
-        } else {
-            *out++ = (char)(*in == '+' ? ' ' : *in);
-        }
+    if (strstr(key, "%00") == NULL) {
+        escape_undo(key, strlen(key));
     }
-    *out = '\0';
 }
 
 static bool read_document(const struct s3_reply *reply, struct s3_answer *out)

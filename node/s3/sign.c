@@ -2,10 +2,12 @@
 
 #include "base/bytes.h"
 #include "base/clock.h"
+#include "base/escape.h"
 #include "base/hex.h"
 #include "base/memory.h"
 #include "base/password.h"
 #include "base/sha256.h"
+#include "node/core/peers/url_place.h"
 #include "node/core/secret_file.h"
 #include "node/s3/s3.h"
 
@@ -13,7 +15,6 @@
 #include <string.h>
 
 #define ALGORITHM "AWS4-HMAC-SHA256"
-#define PLAIN     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~"
 #define NO_BODY   "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 /* The signed Content-MD5 stands for the body. */
 #define ANY_BODY "UNSIGNED-PAYLOAD"
@@ -27,28 +28,16 @@ struct signing {
     struct buffer lines, names; /* The signed headers: "a:1\nb:2\n", "a;b". */
 };
 
-static void escape(struct buffer *out, const char *text, const char *plain)
-{
-    for (; *text != '\0'; text++) {
-        if (strchr(plain, *text) != NULL) {
-            buffer_append_byte(out, (uint8_t)*text);
-        } else {
-            buffer_print(out, "%%%02X", (uint8_t)*text);
-        }
-    }
-}
-
 void sign_escape(struct buffer *out, const char *text)
 {
-    escape(out, text, PLAIN);
+    escape_form(out, bytes_of_string(text));
 }
 
 static void locate(struct signing *signing, const struct s3_place *place, const char *key)
 {
-    const char *start = strstr(place->endpoint, "://");
+    const char *start = url_without_scheme(place->endpoint);
     struct bytes host, path, usual;
 
-    start = start != NULL ? start + 3 : place->endpoint;
     signing->scheme = bytes_of(place->endpoint, (size_t)(start - place->endpoint));
     host = bytes_of(start, strcspn(start, "/"));
     path = bytes_of_string(start + host.size);
@@ -67,7 +56,7 @@ static void locate(struct signing *signing, const struct s3_place *place, const 
     buffer_append(&signing->host, host);
     if (key[0] != '\0' || !place->is_path_style) {
         buffer_append_byte(&signing->path, '/');
-        escape(&signing->path, key, PLAIN "/");
+        escape_append(&signing->path, bytes_of_string(key));
     }
 }
 

@@ -7,6 +7,7 @@
 #include "node/core/config.h"
 #include "node/core/config_tls.h"
 #include "node/core/local_url.h"
+#include "node/core/peers/url_place.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -47,7 +48,7 @@ void greeting_print(const struct config *config)
         return;
     }
     local_url(config, url);
-    host = strstr(url, "://") + 3;
+    host = url_without_scheme(url);
     is_plain = !config_has_tls(config);
     printf("\nThe registry listens at %s://%s\n", is_plain ? "http" : "https", config->listen);
     if (kept[0] == '\0' && config->may_init && !config->open) {

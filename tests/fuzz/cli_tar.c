@@ -6,26 +6,13 @@
 #include "base/memory.h"
 #include "cli/transfer/spool.h"
 #include "cli/transfer/tar.h"
+#include "tests/lib/tar_entry.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
-
-static void fix_sum(uint8_t *block)
-{
-    char digits[16];
-    unsigned sum = 0;
-
-    memset(block + 148, ' ', 8);
-    for (size_t i = 0; i < TAR_BLOCK; i++) {
-        sum += block[i];
-    }
-    snprintf(digits, sizeof digits, "%06o", sum);
-    memcpy(block + 148, digits, 7);
-}
 
 /* Content lies inside the file, and no path leads out. */
 static enum error check_entry(void *data, const struct tar_entry *entry, struct reason *)
@@ -54,7 +41,6 @@ static void unpack(int descriptor)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const uint8_t zeros[TAR_BLOCK];
     uint8_t *copy = memory_alloc(size + 1);
     int descriptor = memfd_create("archive", MFD_CLOEXEC);
     bool is_packed = spool_compression(bytes_of(data, size)) != NULL;
@@ -64,10 +50,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (size > 0) {
         memcpy(copy, data, size);
     }
-    for (size_t at = 0; at + TAR_BLOCK <= size && !is_packed; at += TAR_BLOCK) {
-        if (memcmp(copy + at, zeros, TAR_BLOCK) != 0) {
-            fix_sum(copy + at);
-        }
+    if (!is_packed) {
+        tar_entry_fix_sums(copy, size);
     }
     CHECK(write(descriptor, copy, size) == (ssize_t)size);
     if (is_packed) {

@@ -1,10 +1,11 @@
-/* Fuzz target: the archive of a Helm chart. The input is read as it is, and again with gzip around
- * it, because random changes rarely leave a valid gzip stream. */
+/* Fuzz target: the archive of a Helm chart. The input is read as it is, and again with right
+ * checksums and gzip around it, because random changes rarely leave a valid gzip stream. */
 
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "node/api/lists/chart_files.h"
 #include "tests/lib/gzip.h"
+#include "tests/lib/tar_entry.h"
 
 constexpr unsigned README_MAX = 700;
 
@@ -29,11 +30,14 @@ static void read_files(struct bytes archive)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+    char *copy = bytes_to_string(bytes_of(data, size));
     struct buffer packed;
 
     read_files(bytes_of(data, size));
-    gzip_pack(bytes_of(data, size), &packed);
+    tar_entry_fix_sums((uint8_t *)copy, size);
+    gzip_pack(bytes_of(copy, size), &packed);
     read_files(buffer_view(&packed));
     buffer_release(&packed);
+    free(copy);
     return 0;
 }

@@ -6,6 +6,7 @@
 #include "base/hex.h"
 #include "base/json.h"
 #include "node/api/operation.h"
+#include "node/core/peers/url_place.h"
 #include "node/http/exchange.h"
 #include "node/remotes/mirrors/receipt.h"
 #include "store/catalog/access/known_keys.h"
@@ -27,14 +28,13 @@ static bool read_prefix(struct catalog_txn *txn, struct bytes remote, char *out,
     struct remote_settings settings;
     struct remote_record record;
     struct reason why;
-    const char *host, *path;
+    const char *path;
 
     if (catalog_remote(txn, remote, &record) != OK ||
         remote_settings_read(record.settings, &settings, &why) != OK) {
         return false;
     }
-    host = strstr(settings.upstream, "://");
-    path = strchr(host != NULL ? host + 3 : settings.upstream, '/');
+    path = strchr(url_without_scheme(settings.upstream), '/');
     snprintf(out, size, "%s%s", path != NULL ? path + 1 : "", path != NULL ? "/" : "");
     remote_settings_release(&settings);
     return true;

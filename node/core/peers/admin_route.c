@@ -2,20 +2,14 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
+#include "node/core/peers/url_place.h"
 
 #include <stdio.h>
 #include <string.h>
 
-static const char *without_scheme(const char *url)
-{
-    const char *end = strstr(url, "://");
-
-    return end != NULL ? end + 3 : url;
-}
-
 void admin_route_init(struct admin_route *route, const char *server, const char *data_dir)
 {
-    const char *address = without_scheme(server);
+    const char *address = url_without_scheme(server);
 
     route->address[0] = '\0';
     route->has_answered = false;
@@ -27,7 +21,7 @@ void admin_route_init(struct admin_route *route, const char *server, const char 
 
 bool admin_route_applies(struct admin_route *route, const char *url)
 {
-    const char *address = without_scheme(url);
+    const char *address = url_without_scheme(url);
     size_t size = strcspn(address, "/");
 
     /* A check of readiness needs no login, and must test the port that clients use. */
@@ -49,7 +43,7 @@ void admin_route_use(const struct admin_route *route, CURL *easy, const char *ur
     /* libcurl uses no proxy for a Unix socket. */
     CHECK(curl_easy_setopt(easy, CURLOPT_UNIX_SOCKET_PATH, route->path) == CURLE_OK);
     buffer_init(&plain, strlen(url) + sizeof "http://");
-    buffer_print(&plain, "http://%s", without_scheme(url));
+    buffer_print(&plain, "http://%s", url_without_scheme(url));
     curl_easy_setopt(easy, CURLOPT_URL, buffer_string(&plain));
     buffer_release(&plain);
 }

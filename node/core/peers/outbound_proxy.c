@@ -3,6 +3,7 @@
 #include "base/bytes.h"
 #include "base/tls/tls_chain.h"
 #include "node/core/peers/dial.h"
+#include "node/core/peers/url_place.h"
 #include "node/core/secret_file.h"
 
 #include <stdio.h>
@@ -40,8 +41,7 @@ enum error outbound_proxy_log_in(const struct outbound_proxy *proxy, CURL *easy,
 
 void outbound_proxy_name(const struct outbound_proxy *proxy, char out[OUTBOUND_PROXY_NAME_MAX])
 {
-    const char *scheme = strstr(proxy->url, "://");
-    const char *host = scheme != NULL ? scheme + 3 : proxy->url;
+    const char *host = url_without_scheme(proxy->url);
     const char *at = strrchr(host, '@');
 
     snprintf(out, OUTBOUND_PROXY_NAME_MAX, "%.*s%s", (int)(host - proxy->url), proxy->url,

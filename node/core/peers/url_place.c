@@ -69,3 +69,10 @@ bool url_place_is_loopback(const struct url_place *place)
 
     return host_read(bytes_of_string(place->host), &host) && host_is_loopback(&host);
 }
+
+const char *url_without_scheme(const char *text)
+{
+    const char *end = strstr(text, "://");
+
+    return end != NULL ? end + strlen("://") : text;
+}

@@ -18,4 +18,8 @@ bool url_place_has_tls(const struct url_place *place);
 /* Is it localhost, a name below it, or a loopback address? */
 bool url_place_is_loopback(const struct url_place *place);
 
+/* What follows "://" in the text, or all of it if it has no scheme. This is for texts that must
+ * stay as they were typed. It does not say which host a request would reach. */
+const char *url_without_scheme(const char *text);
+
 #endif

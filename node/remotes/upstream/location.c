@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/error.h"
+#include "node/core/peers/url_place.h"
 
 #include <curl/curl.h>
 #include <stdio.h>
@@ -213,8 +214,7 @@ static size_t root_length(const char *path)
 
 struct location_parts location_split(const char *url)
 {
-    const char *scheme = strstr(url, "://");
-    const char *host = scheme != NULL ? scheme + 3 : url;
+    const char *host = url_without_scheme(url);
     const char *path = host + strcspn(host, "/"), *end = path + strlen(path);
     const char *root_end = path + root_length(path), *below = root_end + (*root_end == '/');
 

@@ -1,10 +1,10 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "cli/transfer/tar.h"
+#include "tests/lib/tar_entry.h"
 #include "tests/lib/test.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -41,16 +41,9 @@ static void add_file(struct archive *archive, const char *path, const char *cont
 static void change(struct archive *archive, size_t header, size_t at, const char *text, size_t size)
 {
     uint8_t *block = archive->bytes.data + header;
-    char digits[16];
-    unsigned sum = 0;
 
     memcpy(block + at, text, size);
-    memset(block + 148, ' ', 8);
-    for (size_t i = 0; i < TAR_BLOCK; i++) {
-        sum += block[i];
-    }
-    snprintf(digits, sizeof digits, "%06o", sum);
-    memcpy(block + 148, digits, 7);
+    tar_entry_fix_sum(block);
 }
 
 static enum error see(void *data, const struct tar_entry *entry, struct reason *)
@@ -154,10 +147,9 @@ static void test_tar_read__refuses_bad_archives(void **)
         {"../outside", 0, "", 0, ERROR_INVALID, "points outside"},
         {"a/../../b", 0, "", 0, ERROR_INVALID, "points outside"},
         {"/etc/passwd", 0, "", 0, ERROR_INVALID, "points outside"},
-        {"a", 156, "S", 1, ERROR_UNSUPPORTED, "sparse"},
         {"a", 124, "77777777777", 11, ERROR_CORRUPT, "truncated"},
         {"a", 124, "\x80\0\0\0\x7f\xff\xff\xff\xff\xff\xff\xff", 12, ERROR_CORRUPT, "damaged"},
-        {"a", 124, "12x", 3, ERROR_CORRUPT, "damaged"},
+        {"a", 124, "-1", 3, ERROR_CORRUPT, "damaged"},
     };
 
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -173,6 +165,40 @@ static void test_tar_read__refuses_bad_archives(void **)
         assert_string_equal(buffer_string(&archive.seen), "first 0 512 0\n");
         end(&archive);
     }
+}
+
+/* A hole has no bytes in the archive, so the content cannot be read in place. */
+static void test_tar_read__refuses_sparse_files(void **)
+{
+    struct archive archive;
+
+    begin(&archive);
+    add_file(&archive, "a", "abc");
+    tar_end(&archive.bytes);
+    change(&archive, 0, 257, "ustar  ", 8); /* GNU's format. */
+    assert_int_equal(read_all(&archive), OK);
+    change(&archive, 0, 156, "S", 1);
+    change(&archive, 0, 386, "00000001000", 12); /* The offset of the only part. */
+    change(&archive, 0, 398, "00000000003", 12); /* Its size. */
+    change(&archive, 0, 483, "00000001003", 12); /* The size of the file. */
+    assert_int_equal(read_all(&archive), ERROR_UNSUPPORTED);
+    assert_non_null(strstr(archive.why.text, "sparse"));
+    end(&archive);
+}
+
+static void test_tar_read__stops_at_a_wrong_checksum(void **)
+{
+    struct archive archive;
+
+    begin(&archive);
+    add_file(&archive, "first", "");
+    add_file(&archive, "second", "");
+    add_file(&archive, "third", "");
+    tar_end(&archive.bytes);
+    archive.bytes.data[TAR_BLOCK] = 'S';
+    assert_int_equal(read_all(&archive), ERROR_CORRUPT);
+    assert_string_equal(buffer_string(&archive.seen), "first 0 512 0\n");
+    end(&archive);
 }
 
 static void test_tar_read__says_when_the_end_is_missing(void **)
@@ -211,6 +237,8 @@ int main(void)
         cmocka_unit_test(test_tar_read__knows_files_of_more_than_8_gib),
         cmocka_unit_test(test_tar_read__takes_paths_as_other_tools_write_them),
         cmocka_unit_test(test_tar_read__refuses_bad_archives),
+        cmocka_unit_test(test_tar_read__refuses_sparse_files),
+        cmocka_unit_test(test_tar_read__stops_at_a_wrong_checksum),
         cmocka_unit_test(test_tar_read__says_when_the_end_is_missing),
         cmocka_unit_test(test_tar_read__names_what_is_no_tar),
     };

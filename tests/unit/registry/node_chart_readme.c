@@ -5,6 +5,7 @@
 #include "node/api/lists/chart_files.h"
 #include "tests/lib/catalog_fuzz.h"
 #include "tests/lib/gzip.h"
+#include "tests/lib/tar_entry.h"
 #include "tests/lib/test.h"
 
 #include <stdio.h>
@@ -24,6 +25,7 @@ static void add_file(struct fuzz *fuzz, struct buffer *tar, const char *path, st
 
     snprintf(header, 100, "%s", path);
     snprintf(header + 124, 12, "%011o", (unsigned)size);
+    tar_entry_fix_sum((uint8_t *)header);
     buffer_append(tar, bytes_of(header, sizeof header));
     for (size_t i = 0; i < size || i % BLOCK != 0; i++) {
         uint8_t byte = i < size ? (uint8_t)fuzz_number(fuzz, 256) : 0;
