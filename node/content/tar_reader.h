@@ -19,7 +19,7 @@ struct tar_entry {
     enum tar_kind kind;
     const char *path;
     const char *link;      /* The target of a link; "" if it has 100 bytes or more. */
-    uint64_t offset, size; /* Of the content, in bytes. The archive may end before it does. */
+    uint64_t offset, size; /* The content, in bytes. The archive may end before it does. */
 };
 
 /* Reads up to size bytes at an offset, which is never before the end of the last read. *n is 0 at
