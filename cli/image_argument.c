@@ -9,6 +9,7 @@
 #include "cli/client.h"
 #include "cli/options.h"
 #include "cli/report.h"
+#include "node/core/peers/url_place.h"
 #include "store/catalog/name.h"
 #include "store/catalog/repositories/digests.h"
 
@@ -42,8 +43,7 @@ static bool digest_take(const char *text, struct cli_image *out)
  * command that was meant for another registry must not act on this one. */
 static const char *without_host(const char *server, const char *text)
 {
-    const char *scheme_end = strstr(server, "://");
-    const char *host = scheme_end != NULL ? scheme_end + 3 : server;
+    const char *host = url_without_scheme(server);
     size_t size = strcspn(host, "/");
 
     return strncasecmp(text, host, size) == 0 && text[size] == '/' ? text + size + 1 : text;

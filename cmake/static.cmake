@@ -38,7 +38,8 @@ build_from_source(curl lib/libcurl.a -DHTTP_ONLY=ON -DCURL_USE_OPENSSL=ON -DCURL
 build_from_source(md4c src/libmd4c.a -DCMAKE_POLICY_VERSION_MINIMUM=3.5)
 
 find_library(UV_ARCHIVE NAMES libuv_a.a libuv.a)
-target_link_libraries(caisson-static PRIVATE raft llhttp msgpack $<IF:$<BOOL:${UV_ARCHIVE}>,${UV_ARCHIVE},uv>
+target_link_libraries(caisson-static PRIVATE raft llhttp msgpack archive
+    $<IF:$<BOOL:${UV_ARCHIVE}>,${UV_ARCHIVE},uv>
     ${OPENSSL_STATIC_LIBRARIES} -lcrypt -ljansson -llmdb -lyaml -lexpat -lz -lzstd -lm)
 target_link_options(caisson-static PRIVATE -s -Wl,--gc-sections,--wrap=dlopen,--wrap=__libc_dlopen_mode)
 if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64") # Debian 12's linker cannot do it there.

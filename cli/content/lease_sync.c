@@ -14,6 +14,7 @@
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/report.h"
+#include "node/core/peers/url_place.h"
 #include "store/catalog/content/leases.h"
 #include "store/catalog/name.h"
 #include "store/catalog/untagged_lifetime.h"
@@ -70,18 +71,12 @@ static const char *split_host(const char *image, struct bytes *host)
     return image;
 }
 
-static const char *without_scheme(const char *text)
-{
-    const char *end = strstr(text, "://");
-
-    return end != NULL ? end + strlen("://") : text;
-}
-
 /* What stands here before the names of this host's images; NULL: they are not from here. */
 static const char *prefix_of(struct bytes host)
 {
     for (size_t i = 0; i < given.registries.n; i++) {
-        const char *text = without_scheme(given.registries.items[i]), *equals = strchr(text, '=');
+        const char *text = url_without_scheme(given.registries.items[i]),
+                   *equals = strchr(text, '=');
         struct bytes ours = usual_host(bytes_of(text, strcspn(text, "/=")));
 
         if (ours.size == host.size &&
@@ -103,7 +98,7 @@ static const char *prefix_of(struct bytes host)
 static void read_id(const char *id, const char *image, const char *tail,
                     char digest[DIGEST_TEXT_MAX], bool *is_exact)
 {
-    const char *text = without_scheme(id), *at = strrchr(text, '@');
+    const char *text = url_without_scheme(id), *at = strrchr(text, '@');
     const char *digits = at != NULL ? at + 1 : text;
     size_t name_size = (size_t)(tail - image) + strcspn(tail, ":@");
     struct digest parsed;
@@ -339,7 +334,7 @@ static int judge(const struct sync *sync, const struct pods *pods)
                : cli_fail(CLI_FAILED,
                           "no pod uses an image from %s: if the pods use another name for this "
                           "registry, specify it with --registry",
-                          without_scheme(given.registries.items[0]));
+                          url_without_scheme(given.registries.items[0]));
 }
 
 /* Only a run without any failure shows that the holder's other images have stopped. Even an image
@@ -375,7 +370,7 @@ static int take_options(const struct cli_args *args)
         return cli_fail(CLI_USAGE, "--for: %s", why.text);
     }
     for (size_t i = 0; i < given.registries.n; i++) {
-        const char *text = without_scheme(given.registries.items[i]),
+        const char *text = url_without_scheme(given.registries.items[i]),
                    *rest = text + strcspn(text, "/=");
 
         if (rest == text || rest[0] == '/' ||
