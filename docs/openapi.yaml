@@ -7238,7 +7238,6 @@ components:
         stops: {type: array, description: The open promotions that its withdrawals will stop, items: {type: string}}
         undoes: {type: array, description: The earlier rollbacks whose withdrawals an open rollback ends, items: {type: object, required: [promotion, revision, requester, reason, time]}}
         restores_revision: {type: integer, description: The revision whose releases a rollback restores}
-        explanation: {type: string, description: The summary in the current wording; absent if that is the same}
         end_reason: {type: string, description: Why it ended without a commit}
         promotions:
           type: array
@@ -7280,7 +7279,6 @@ components:
             owns_requester: {type: boolean, description: 'Present if the requester is another account of the caller, such as a robot that the caller owns'}
             approval_finishes: {type: boolean, description: 'With the approval of the caller, every gate would pass'}
             why_not: {type: string, nullable: true, description: Why the caller may not approve it; null if the caller may}
-            explanation: {type: string, description: 'The same as why_not, in the current wording'}
         is_repeat: {type: boolean, description: 'The request or decision repeats an earlier one, and has created or recorded nothing'}
         repetition:
           type: string
@@ -7302,7 +7300,6 @@ components:
         type: {type: string}
         result: {type: string, enum: [pass, warn, pending, fail, overridden]}
         detail: {type: string}
-        explanation: {type: string, description: The detail in the current wording; absent if that is the same}
         cause: {type: string, description: Only for a freeze that some users have agreed to exempt from. The detail without their count}
         short: {type: string, description: 'A few words that change only with the result, such as "1 of 2 approvals"'}
         have: {description: "The current value, as a number or text. Absent if the gate has nothing to count"}
@@ -7317,7 +7314,6 @@ components:
         advice: {type: string, description: "Whom to ask for a missing approval, or what to do if nobody can approve. Show it instead of fix"}
         code: {type: string}
         fix: {type: string}
-        remedy: {type: string, description: The fix in the current wording; absent if that is the same}
         fixes:
           type: array
           description: All steps that are left, where there are several; fix has the first. Only in explainPromotion

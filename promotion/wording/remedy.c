@@ -155,57 +155,59 @@ const char *remedy_respell_in_error(const char *message, char *out, size_t size)
 
 /* --- views ------------------------------------------------------------------------------------ */
 
-static void add_reworded(json_t *gate, const char *from, const struct wording *table,
-                         const char *to)
+static void reword_member(json_t *object, const char *member, const struct wording *table)
 {
-    const char *stored = json_member_string(gate, from);
+    const char *stored = json_member_string(object, member);
     char shown[REMEDY_SIZE];
 
-    json_object_del(gate, to);
-    if (stored != NULL && strcmp(reword_into(table, stored, shown, sizeof shown), stored) != 0) {
-        json_object_set_new(gate, to, json_of_text(bytes_of_string(shown)));
+    if (stored != NULL) {
+        reword_into(table, stored, shown, sizeof shown);
+        json_object_set_new(object, member, json_of_text(bytes_of_string(shown)));
     }
 }
 
-void remedy_add_to_gate(json_t *gate)
+static void reword_gate(json_t *gate)
 {
+    json_t *steps = json_object_get(gate, "fixes");
+    char shown[REMEDY_SIZE];
+
     /* It has no earlier wording, and a pattern could match the reason that it quotes. */
     if (bytes_equal_string(json_member_bytes(gate, "type"), HISTORY_CHECK)) {
         return;
     }
-    add_reworded(gate, "detail", remedy_details, "explanation");
-    add_reworded(gate, "fix", remedy_fixes, "remedy");
+    reword_member(gate, "detail", remedy_details);
+    reword_member(gate, "fix", remedy_fixes);
+    for (size_t i = 0; i < json_array_size(steps); i++) {
+        remedy_reword_step(json_string_value(json_array_get(steps, i)), shown, sizeof shown);
+        json_array_set_new(steps, i, json_of_text(bytes_of_string(shown)));
+    }
 }
 
-/* The summary that view.c writes for a promotion that this gate stops, from the members detail and
- * fix if the gate has them. NULL if the gate passes. The caller owns the result. */
-static json_t *summary_of(const json_t *gate, const char *detail, const char *fix)
+/* The summary that view.c writes for a promotion that this gate stops. NULL if the gate passes. The
+ * caller owns the result. */
+static json_t *summary_of_gate(const json_t *gate)
 {
-    const char *id = json_member_string(gate, "id");
+    const char *id = json_member_string(gate, "id"), *detail = json_member_string(gate, "detail");
+    const char *fix = json_member_string(gate, "fix");
 
-    detail = json_member_string(gate, json_object_get(gate, detail) != NULL ? detail : "detail");
-    fix = json_member_string(gate, json_object_get(gate, fix) != NULL ? fix : "fix");
     return id != NULL && detail != NULL && fix != NULL
                ? json_sprintf("gate %s: %s; %s", id, detail, fix)
                : NULL;
 }
 
-void remedy_add_to_promotion(json_t *promotion)
+void remedy_reword_promotion(json_t *promotion)
 {
-    const json_t *summary = json_object_get(promotion, "summary");
     json_t *gate;
     size_t i;
 
     json_array_foreach(json_object_get(promotion, "gates"), i, gate)
     {
-        json_t *stored = summary_of(gate, "detail", "fix"), *shown;
+        json_t *stored = summary_of_gate(gate);
 
-        remedy_add_to_gate(gate);
-        shown = json_equal(stored, summary) ? summary_of(gate, "explanation", "remedy") : NULL;
-        if (shown != NULL && !json_equal(shown, summary)) {
-            json_object_set(promotion, "explanation", shown);
+        reword_gate(gate);
+        if (json_equal(stored, json_object_get(promotion, "summary"))) {
+            json_object_set_new(promotion, "summary", summary_of_gate(gate));
         }
-        json_decref(shown);
         json_decref(stored);
     }
 }

@@ -23,11 +23,8 @@ const char *remedy_reword_step(const char *step, char *out, size_t size);
 /* message: of an error. */
 const char *remedy_respell_in_error(const char *message, char *out, size_t size);
 
-/* Set "explanation" and "remedy" in the view of a gate to its reworded "detail" and "fix". Each is
- * removed if the rewording changes nothing. */
-void remedy_add_to_gate(json_t *gate);
-/* Do that for all "gates" of a promotion's view. If its "summary" quotes a gate that was reworded,
- * also set the promotion's "explanation" to the reworded summary. */
-void remedy_add_to_promotion(json_t *promotion);
+/* Reword "detail", "fix" and "fixes" in all "gates" of a promotion's view, and its "summary" if
+ * that quotes one of them. */
+void remedy_reword_promotion(json_t *promotion);
 
 #endif

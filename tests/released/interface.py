@@ -14,7 +14,7 @@ COMMAND = r"[a-z][a-z-]*(?: [a-z][a-z-]*)?"
 
 def facts(keys, commands=()):
     """All that holds for build/caisson. keys: the configuration keys to look for, as the program
-    does not list them. commands: the same for old spellings."""
+    does not list them. commands: the same for those that help does not list."""
     yield from _commands(commands)
     with contextlib.closing(caisson.Cluster(nodes=1)) as node:
         assert not _is_key(node.dir / "key.yaml", "never_a_key"), "the error for an unknown key is not recognized"
@@ -45,6 +45,13 @@ def _takes(command, options):
     given = [word for option in options for word in (option, "value")]
     done = _run(*command.split(), *given, "--no-such-option")
     return done.returncode == 64 and "--no-such-option" in done.stderr
+
+
+def accepts(words):
+    """Whether the program has this command, or this command with this option, as in "promote --to"."""
+    command, _, option = words.partition(" -")
+    is_noun = "the verb must follow" in _run(*command.split(), "--no-such-option").stderr
+    return not is_noun and _takes(command, [f"-{option}"] if option else [])
 
 
 def _taken(command, options):
@@ -86,8 +93,7 @@ def _is_key(path, key):
     section, _, name = key.rpartition(".")
     path.write_text(f"{section}: {{{name}: [[]]}}" if section else f"{name}: [[]]")
     done = _run("serve", "--check", "--config", path)
-    # `make --of` runs earlier releases, which have the second wording.
-    return done.returncode != 0 and not re.search("unknown key|there is no such key", done.stderr)
+    return done.returncode != 0 and "unknown key" not in done.stderr
 
 
 def _metrics(text):

@@ -15,7 +15,8 @@ import caisson
 import clocks
 
 ANY = {"Accept": ", ".join((caisson.MANIFEST, caisson.INDEX, "*/*"))}
-ARCHIVES = sorted(pathlib.Path(__file__).parent.glob("*/*.tar.xz"))
+BACKUPS = sorted(pathlib.Path(__file__).parent.glob("*/backup.tar.xz"))
+ARCHIVES = sorted({*pathlib.Path(__file__).parent.glob("*/*.tar.xz")} - {*BACKUPS})  # Of the nodes' directories.
 CLONE_NEWNET = 0x40000000
 AGE = 24 * 3600  # In seconds: how old the stored data is by the clock of its nodes.
 
@@ -45,7 +46,10 @@ OF_THE_MOMENT = {
     "what was found about signatures, kept for 30 days": (
         r"/api/v1/digests/", r"^/json/evidence/"),
 }
-SPAN = re.compile(r"\b(\d+[dhms])+\b")  # "is in test for 7m33s, of 3650d wanted"
+# The wording of these may change. Of a gate, the result and the code are compared instead.
+WORDED = re.compile(r"/gates/\d+/(detail|fix|fixes/\d+)$|/you/why_not$")
+# Up to level 11, these repeat such a text in other words.
+REPEATED = re.compile(r"(/gates/\d+|/you|^/json(/promotions/\d+)?)/(explanation|remedy)$")
 
 
 @contextlib.contextmanager
@@ -115,15 +119,27 @@ class Stored(caisson.Cluster):
         self.urls = [f"http://127.0.0.1:{self.base_port + i}" for i in numbers(self)]
         self.admin = ("admin", self.then["users"]["admin"])
         self.dir = pathlib.Path(tempfile.mkdtemp(prefix="caisson-test.", dir=caisson.CLUSTERS))
-        stored_at = unpack(archive, self.dir)
+        self.lay_out(archive)
+
+    def set_clocks(self, seconds):
+        """Lets the programs start at this time, in seconds since 1970. Call it just after a change in self.dir."""
         # The kernel's time, because this process may itself run with libfaketime.
-        shift = int(stored_at + AGE - self.dir.stat().st_ctime)
-        self.environment = {**clocks.preload(), "FAKETIME": f"{shift:+d}"}
+        self.environment = {**clocks.preload(), "FAKETIME": f"{int(seconds - self.dir.stat().st_ctime):+d}"}
+
+    def lay_out(self, archive):
+        self.set_clocks(unpack(archive, self.dir) + AGE)
         (self.dir / "history").unlink(missing_ok=True)  # It is about processes of the day when the data was stored.
         for path in self.dir.glob("node-*.yaml"):
             text = path.read_text().replace(self.then["directory"], str(self.dir))
             # A scrub adds to the audit trail, and is due at some age of the data.
             path.write_text(text + "scrub_rate: 0\n")
+
+    def program(self, *arguments):
+        """Runs `caisson` with the nodes' clock, and returns its output."""
+        done = subprocess.run([caisson.BINARY, *arguments], env={**os.environ, **self.environment},
+                              capture_output=True, text=True, timeout=120, check=False)
+        assert done.returncode == 0, done
+        return done.stdout
 
     def kill_all(self):
         """A clean stop of all takes a while."""
@@ -134,6 +150,31 @@ class Stored(caisson.Cluster):
         """Of nodes that do not run: they come back from snapshot and log."""
         for path in self.dir.glob("node-*/meta/*"):
             path.unlink()
+
+
+class Restored(Stored):
+    """Three new nodes. The program of now restores a stored backup on the first, and the others join at their start."""
+
+    def lay_out(self, archive):
+        unpack(archive, self.dir / "backup")
+        self.set_clocks(self.then["time"] + 60)
+        said = self.program("backup", "restore", self.dir / "backup", "--data-dir", self.data_dir(1), "--name",
+                            "node-1", "--plain-http",
+                            *(f"--{key.replace('_', '-')}={value}" for key, value in self.addresses(1).items()))
+        (self.dir / "join-token").touch(0o600)
+        (self.dir / "join-token").write_text(re.search(r"^Join token: *(\S+)", said, re.M)[1])
+        (self.dir / "admin-password").write_text(self.admin[1])
+        (self.dir / "cluster.conf").write_text(f"nodes={self.nodes}\nbase_port={self.base_port}\n")
+        for node in numbers(self):
+            keys = {"name": f"node-{node}", "data_dir": self.data_dir(node), **self.addresses(node), "scrub_rate": 0}
+            if node > 1:
+                keys["join"] = {"token_file": f"{self.dir}/join-token", "peers": [self.addresses(1)["data_listen"]]}
+            lines = "".join(f"{key}: {value}\n" for key, value in keys.items())
+            (self.dir / f"node-{node}.yaml").write_text(caisson.quick(lines))
+
+    def addresses(self, node):
+        return {key: f"127.0.0.1:{self.base_port + offset + node}"
+                for key, offset in (("listen", 0), ("raft_listen", 100), ("data_listen", 200))}
 
 
 def answer(cluster, node, question):
@@ -159,16 +200,15 @@ def differences(cluster, node, answers):
 def _settled_differences(cluster, node, question, before):
     """After an upgrade, the leader verifies signatures again if the verifier has changed. Gates wait meanwhile."""
     def compare():
-        return list(_differences_of(question, before, answer(cluster, node, question)))
+        now = answer(cluster, node, question)
+        found = list(_differences_of(question, before, now))
+        return found, bool(found and re.search("EVIDENCE_UNVERIFIED|not (been )?verified yet", json.dumps(now)))
 
-    def is_verifying(found):
-        return any(re.search("EVIDENCE_UNVERIFIED|not verified yet|still to be verified", one) for one in found)
-
-    found = compare()  # Outside wait_until(), which would hide a request that gets no answer.
-    if not is_verifying(found):
+    found, is_verifying = compare()  # Outside wait_until(), which would hide a request that gets no answer.
+    if not is_verifying:
         return found
-    caisson.wait_until(lambda: not is_verifying(compare()), 20, f"the evidence in {question} is verified")
-    return compare()
+    caisson.wait_until(lambda: not compare()[1], 20, f"the evidence in {question} is verified")
+    return compare()[0]
 
 
 def _differences_of(question, before, now):
@@ -176,7 +216,7 @@ def _differences_of(question, before, now):
         return  # The quick way, for most.
     now = dict(_leaves(now))
     for place, value in _leaves(before):
-        if _without_repository(now.get(place)) != value and not (
+        if now.get(place) != value and not (
                 _is_of_the_moment(question, place) or _is_kept_longer(question, place, value, now.get(place)) or
                 _is_named_by_version(question, place, value, now.get(place)) or
                 _has_new_default(question, place, value, now.get(place))):
@@ -190,15 +230,12 @@ def _leaves(value, place=""):
         yield place, "an object" if isinstance(value, dict) else f"a list of {len(value)}"
         for key, inner in value.items() if isinstance(value, dict) else enumerate(value):
             yield from _leaves(inner, f"{place}/{key}")
-    elif re.search(r"/gates/\d+/(detail|fix)$", place):
-        yield place, SPAN.sub("a while", value)
-    else:
+    elif value and WORDED.search(place):
+        yield place, "a text"
+    elif value and place.endswith("/summary") and value.startswith("gate "):
+        yield place, value.partition(":")[0]
+    elif not REPEATED.search(place):
         yield place, value
-
-
-def _without_repository(value):
-    """Before level 9, a gate advised reporting a check for the digest alone, which lifts other teams' failures."""
-    return re.sub(r"(status-check|check create) \S+@", r"\1 ", value) if isinstance(value, str) else value
 
 
 def _is_kept_longer(question, place, before, now):

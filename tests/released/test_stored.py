@@ -1,6 +1,7 @@
 """The data of each release opens with this program: every answer is as it was, and the cluster goes
 on from there."""
 import contextlib
+import re
 
 import pytest
 
@@ -10,6 +11,10 @@ import stored
 
 pytestmark = [pytest.mark.long,
               pytest.mark.skipif(clocks.faketime() is None, reason="libfaketime (Debian's faketime) is not installed")]
+
+# Why a restored cluster answers differently, and the beginning of the lines of stored.differences() that this explains.
+CHANGED_BY_A_RESTORE = {
+}
 
 
 @pytest.fixture(autouse=True)
@@ -36,6 +41,20 @@ def test_stored_data_answers_as_then_and_goes_on(archive):
         cluster.wait_same_state()
         for node in stored.numbers(cluster):
             answers_as_then(cluster, node, dict(list(answers.items())[node - 1::cluster.nodes]))
+        goes_on(cluster)
+
+
+@pytest.mark.parametrize("archive", stored.BACKUPS, ids=stored.name_of)
+def test_a_stored_backup_is_restored_and_goes_on(archive):
+    """The questions include a pull of each manifest and blob, whose bytes are compared by their digest."""
+    with contextlib.closing(stored.Restored(archive)) as cluster:
+        cluster.start()
+        cluster.wait_copies()
+        answers = list(cluster.then["answers"].items())
+        different = [line for node in stored.numbers(cluster)
+                     for line in stored.differences(cluster, node, dict(answers[node - 1::cluster.nodes]))
+                     if not any(re.match(pattern, line) for pattern in CHANGED_BY_A_RESTORE.values())]
+        assert not different, "\n".join(different)
         goes_on(cluster)
 
 

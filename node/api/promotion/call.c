@@ -221,9 +221,8 @@ static void send_answer(struct promotion_call *call, const struct promotion_answ
         exchange_set_index(call->exchange, answer->commit_index);
     }
     if (answer->code != NULL) {
-        const char *text = json_member_string(answer->document, "explanation");
+        const char *text = json_member_string(answer->document, "summary");
 
-        text = text != NULL ? text : json_member_string(answer->document, "summary");
         exchange_fail_as(call->exchange, answer->status, answer->code, answer->document, "%s",
                          text != NULL ? text : "");
     } else {

@@ -20,7 +20,6 @@
 #include "promotion/record/promotion.h"
 #include "promotion/scans/scan_wanted.h"
 #include "promotion/views/view.h"
-#include "promotion/wording/remedy.h"
 #include "store/catalog/access/account_name.h"
 
 #include <inttypes.h>
@@ -178,7 +177,6 @@ static void add_places(struct api_call *call, json_t *gates)
             }
             if (slowest.scanner[0] != '\0') {
                 add_place(&slowest, gate);
-                remedy_add_to_gate(gate);
             }
         }
         promotion_destroy(&promotion);

@@ -42,14 +42,11 @@ static void digest_of_document(const json_t *document, struct digest *out)
     size_t i;
 
     json_object_del(copy, "summary");
-    json_object_del(copy, "explanation");
     json_array_foreach(json_object_get(copy, "gates"), i, gate)
     {
         if (json_object_get(gate, "ready_at") != NULL) {
             json_object_del(gate, "detail");
             json_object_del(gate, "fix");
-            json_object_del(gate, "explanation");
-            json_object_del(gate, "remedy");
         }
     }
     buffer_init(&text, EVENT_MAX);

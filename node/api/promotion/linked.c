@@ -267,8 +267,10 @@ bool linked_call_collect(struct promotion_call *call, struct promotion_answer *a
 
     PRE(next <= linked->n);
     if (linked->commit_error.text[0] != '\0' && answer->commit_index == 0) {
-        json_object_set_new(answer->document, "commit_error",
-                            json_of_text(bytes_of_string(linked->commit_error.text)));
+        char shown[REMEDY_SIZE];
+
+        remedy_respell_in_error(linked->commit_error.text, shown, sizeof shown);
+        json_object_set_new(answer->document, "commit_error", json_of_text(bytes_of_string(shown)));
     }
     linked->commit_error.text[0] = '\0';
     json_array_append_new(linked->promotions, answer->document);

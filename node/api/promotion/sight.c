@@ -310,7 +310,7 @@ void promotion_hide_texts(struct exchange *exchange, struct catalog_txn *txn,
         replace(document, "end_reason", promotion->code);
     }
     free(sight.part.items);
-    remedy_add_to_promotion(document); /* Last, so that it repeats nothing that is hidden. */
+    remedy_reword_promotion(document); /* Last, because the steps above may add stored texts. */
 }
 
 /* --- events and audit records ----------------------------------------------------------------- */

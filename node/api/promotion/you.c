@@ -225,10 +225,8 @@ json_t *promotion_you_json(const struct promotion_you *you)
         }
     }
     remedy_respell_in_error(you->why_not.text, shown, sizeof shown);
-    return json_pack("{s:o, s:o*, s:b, s:o, s:o*}", "may", may, "owns_requester",
+    return json_pack("{s:o, s:o*, s:b, s:o}", "may", may, "owns_requester",
                      you->owns_requester ? json_true() : NULL, "approval_finishes",
                      (int)you->approval_finishes, "why_not",
-                     you->may_approve ? json_null()
-                                      : json_of_text(bytes_of_string(you->why_not.text)),
-                     "explanation", you->may_approve ? NULL : json_of_text(bytes_of_string(shown)));
+                     you->may_approve ? json_null() : json_of_text(bytes_of_string(shown)));
 }

@@ -186,7 +186,7 @@ const CLOCKS = ['soak', 'age'];
 
 export function withoutClocks(gates) {
     return gates.map((gate) => (gate.short && CLOCKS.includes(gate.type)
-        ? {...gate, detail: gate.short, explanation: gate.short} : gate));
+        ? {...gate, detail: gate.short} : gate));
 }
 
 /* The reason why a promotion is still open, in a few words: a failed gate, else one that waits, approvals last. */
@@ -218,7 +218,7 @@ export function gateList(gates, approvals = []) {
         h('div', {},
             h('b', {}, gate.id), ' ',
             (gate.type === 'approvals' && gate.short) || historyWarning([gate]) ||
-                withLinks(gate.explanation ?? gate.detail),
+                withLinks(gate.detail),
             gate.type === 'approvals' && approvals.map(decision),
             isClosed(gate) && wayOut(gate)))));
 
@@ -231,7 +231,7 @@ function wayOut(gate) {
         gate.people?.length > 0 && h('p', {class: 'soft'}, 'Can be approved by ',
             gate.people.map((name) => name.replace(/^group:/, 'the group ')).join(', ')),
         (gate.type !== 'approvals' || gate.lacks_people) && gate.fix &&
-            h('p', {class: 'soft'}, 'What to do: ', gate.advice ?? gate.remedy ?? gate.fix),
+            h('p', {class: 'soft'}, 'What to do: ', gate.advice ?? gate.fix),
         gate.ready_at && h('p', {class: 'soft'}, 'Not before ', moment(gate.ready_at))
     ];
 }

@@ -57,7 +57,7 @@ export async function act(method, path, body) {
         const notes = [];
 
         answer = await call(method, path, body, notes) ?? {};
-        const done = answer.summary ? sentence(answer.explanation ?? answer.summary) : 'Done.';
+        const done = answer.summary ? sentence(answer.summary) : 'Done.';
 
         say([done, ...notes.map(({message}) => message.replace(/[^?]$/, '$&.'))].join(' '),
             answer.state === 'blocked' || notes.some(({warning}) => warning) ? 'wait' : 'good');

@@ -178,7 +178,7 @@ function decide({id, to, you, requester, others, plan_hash: plan}) {
     const mayDecide = may('approve') || may('reject');
 
     return (you.why_not || mayDecide) && section('Your decision', h('div', {class: 'card'},
-        you.why_not && h('p', {}, sentence(you.explanation ?? you.why_not)),
+        you.why_not && h('p', {}, sentence(you.why_not)),
         you.why_not && you.owns_requester &&
             h('p', {class: 'soft'}, `The account ${requester} belongs to you, so its request is treated as your own.`),
         mayDecide && h('form', {name: 'decide', onsubmit: (event) => event.preventDefault()},
@@ -226,7 +226,7 @@ function promotionActions({id, to, you, others, plan_hash: plan, gates, items}) 
 function exemptButton(id, plan, freeze) {
     return buttonWithDialog('Exempt from the freeze', {
         title: 'Exempt this promotion from the freeze?',
-        preview: () => [h('p', {}, sentence(freeze.explanation ?? freeze.detail)),
+        preview: () => [h('p', {}, sentence(freeze.detail)),
             h('p', {}, 'The exemption takes effect as soon as enough users have agreed to it. ',
                 'Other promotions remain frozen, and the gates still apply.')],
         fields: [field('Reason (recorded in the receipts)', {name: 'reason', required: true, maxlength: 1000})],

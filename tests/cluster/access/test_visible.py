@@ -77,7 +77,7 @@ def test_why_names_the_approvers_that_the_caller_may_see(cluster, shop, run):
     refusal = as_user(ben, "approve", id_)
     assert f"is not one of the approvers of stage live; you are in the cluster group {shop.name}" in refusal, refusal
     you = cluster.call(1, f"/api/v1/promotions/{id_}", auth=ben).json()["you"]
-    assert "you are in the cluster group" in you["explanation"]
+    assert "you are in the cluster group" in you["why_not"]
 
 
 def test_a_short_reason_names_no_vulnerability_of_a_hidden_image(cluster, shop):

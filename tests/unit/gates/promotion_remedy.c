@@ -78,7 +78,7 @@ static void test_remedy__an_error_keeps_what_it_quotes(void **)
     assert_rows(remedy_respell_in_error, rows);
 }
 
-static void test_remedy__a_view_keeps_its_stored_texts(void **)
+static void test_remedy__a_view_has_the_current_wording(void **)
 {
     json_t *view = json_pack("{s:s, s:[{s:s, s:s, s:s}]}", "summary",
                              "gate g: frozen by ann: x; put it right, or cancel this promotion",
@@ -86,11 +86,10 @@ static void test_remedy__a_view_keeps_its_stored_texts(void **)
                              "put it right, or cancel this promotion");
     const json_t *gate = json_array_get(json_object_get(view, "gates"), 0);
 
-    remedy_add_to_promotion(view);
-    assert_string_equal(json_member_string(view, "explanation"),
+    remedy_reword_promotion(view);
+    assert_string_equal(json_member_string(view, "summary"),
                         "gate g: frozen by ann: x; fix the cause, or cancel this promotion");
-    assert_string_equal(json_member_string(gate, "fix"), "put it right, or cancel this promotion");
-    assert_null(json_object_get(gate, "explanation"));
+    assert_string_equal(json_member_string(gate, "fix"), "fix the cause, or cancel this promotion");
     json_decref(view);
 }
 
@@ -184,7 +183,7 @@ int main(void)
         cmocka_unit_test(test_remedy__only_the_recommended_command_changes),
         cmocka_unit_test(test_remedy__a_detail_is_reworded_at_every_depth_but_not_in_quotes),
         cmocka_unit_test(test_remedy__an_error_keeps_what_it_quotes),
-        cmocka_unit_test(test_remedy__a_view_keeps_its_stored_texts),
+        cmocka_unit_test(test_remedy__a_view_has_the_current_wording),
         cmocka_unit_test(test_remedy__each_stored_wording_is_in_the_sources),
         cmocka_unit_test(test_remedy__the_tables_are_frozen),
     };
