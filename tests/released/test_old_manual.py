@@ -18,6 +18,13 @@ from versions import _released  # noqa: F401 (a fixture)
 pytestmark = pytest.mark.long
 # What a reader must do differently: the words of the upgrade notes that say so, and the changes as (file, old, new).
 CHANGES = {
+    "`caisson serve` without a configuration requires a login**, unless you add `--open`": [
+        ("docs/start/quick-start.md", "build/caisson serve\n", "build/caisson serve --open\n")],
+    "add `--plain-http` to `cluster init`": [
+        ("docs/install/package.md", "init --data-dir /srv/caisson", "init --plain-http --data-dir /srv/caisson")],
+    "that of `cluster init` or `backup restore` admits two": [  # The audit trail counts its uses, in further entries.
+        ("docs/access/audit.md", "4      ...         node node-3", "... node node-3"),
+        ("docs/access/audit.md", "5      ...         admin added", "... admin added")],
 }
 # The same for the steps alone, where they depend on the machine that runs the tests.
 OF_THE_MACHINE = (("/usr/bin/python3", "python3"), ("mount -t tmpfs tmpfs /usr/local", "cover /usr/local"))
@@ -40,7 +47,7 @@ def lay_out(program, tree):
     for path in (caisson.ROOT / "build").iterdir():
         if path.name != "caisson":  # The sandbox puts the program there.
             (tree / "build" / path.name).symlink_to(path)
-    for path in (tree / "tests/manual").rglob("*.steps"):
+    for path in filter(pathlib.Path.is_file, (tree / "tests/manual").rglob("*")):
         for before, after in OF_THE_MACHINE:
             path.write_text(path.read_text().replace(before, after))
     for name, before, after in (change for changes in CHANGES.values() for change in changes):
@@ -51,7 +58,8 @@ def lay_out(program, tree):
 
 def pages(tree):
     steps = tree / "tests/manual"
-    return sorted({str(path.relative_to(steps).with_suffix(".md")) for path in steps.glob("docs/**/*.steps")} - LEFT_OUT)
+    found = {str(path.relative_to(steps).with_suffix(".md")) for path in steps.glob("docs/**/*.steps")}
+    return sorted(found - LEFT_OUT)
 
 
 def failure(tree, page, place):

@@ -127,7 +127,7 @@ def test_promotions_say_what_waits_for_whom(cluster, shop):
     seen = get_json(cluster, 3, f"promotions/{promotion}", ben)["you"]
     assert seen["may"] == [] and "approve" in seen["why_not"]
     own = get_json(cluster, 3, f"promotions/{promotion}")["you"]
-    assert "approve" not in own["may"] and "cancel" in own["may"] and "asked" in own["why_not"]
+    assert "approve" not in own["may"] and "cancel" in own["may"] and "requested" in own["why_not"]
     gate = next(gate for gate in mine["gates"] if gate["id"] == "4eyes")
     assert (gate["short"], gate["have"], gate["want"]) == ("0 of 1 approval", 0, 1)
     agreed = put_json(cluster, 2, f"{API}/promotions/{promotion}/approvals",
