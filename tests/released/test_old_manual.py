@@ -20,14 +20,15 @@ pytestmark = pytest.mark.long
 CHANGES = {
     "`caisson serve` without a configuration requires a login**, unless you add `--open`": [
         ("docs/start/quick-start.md", "build/caisson serve\n", "build/caisson serve --open\n")],
-    "add `--plain-http` to `cluster init`": [
+    "add `--plain-http` to `cluster init`, `backup restore` or `serve --init`": [
+        ("docs/reference/bucket.md", "restore backups --data-dir", "restore backups --plain-http --data-dir"),
         ("docs/install/package.md", "init --data-dir /srv/caisson", "init --plain-http --data-dir /srv/caisson")],
     "that of `cluster init` or `backup restore` admits two": [  # The audit trail counts its uses, in further entries.
         ("docs/access/audit.md", "4      ...         node node-3", "... node node-3"),
         ("docs/access/audit.md", "5      ...         admin added", "... admin added")],
 }
 # The same for the steps alone, where they depend on the machine that runs the tests.
-OF_THE_MACHINE = (("/usr/bin/python3", "python3"), ("mount -t tmpfs tmpfs /usr/local", "cover /usr/local"))
+OF_THE_MACHINE = (("/usr/bin/python3", sys.executable), ("mount -t tmpfs tmpfs /usr/local", "cover /usr/local"))
 # These need the machines of the production cluster, which this test does not set up.
 LEFT_OUT = {"docs/install/ansible.md", *manual.PRODUCTION}
 PROGRAMS = {"COSIGN_2": conda_tool.COSIGN_2, "COSIGN_3": conda_tool.COSIGN, "KYVERNO": conda_tool.KYVERNO,

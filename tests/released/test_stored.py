@@ -1,6 +1,8 @@
 """The data of each release opens with this program: every answer is as it was, and the cluster goes
 on from there."""
+import base64
 import contextlib
+import json
 import re
 
 import pytest
@@ -8,12 +10,23 @@ import pytest
 import caisson
 import clocks
 import stored
+from restores import blob_file
 
 pytestmark = [pytest.mark.long,
               pytest.mark.skipif(clocks.faketime() is None, reason="libfaketime (Debian's faketime) is not installed")]
 
 # Why a restored cluster answers differently, and the beginning of the lines of stored.differences() that this explains.
 CHANGED_BY_A_RESTORE = {
+    "the cluster has a new ID":
+        r"/api/v1/((audit/entries\S*|cluster|signing-key) /json/cluster|event-log\S* /json/events/\d+/(id|source)|"
+        r"webhooks /json/webhooks/\d+/state/cursor):",
+    "receipts have that ID, so their signatures differ; is_changed_by_a_restore() compares their content":
+        r"/api/v1/promotions/\w+/receipt /json/signatures/\d+/sig:",
+    "the members are new, and have no zones, weights or standby site":
+        r"/api/v1/(cluster /json/members|settings /json/members:|sites /json/sites(:|/1|/0/nodes:))",
+    "the new members hold the content": r"/api/v1/blobs/\S+ /json/holders",
+    "they have not proven their copies yet": r"/api/v1/proofs/\w+ /json/(copies|waiting):",
+    "retention pauses for seven days": r"/api/v1/retention-why\S* /json/waits_until:",
 }
 
 
@@ -46,15 +59,15 @@ def test_stored_data_answers_as_then_and_goes_on(archive):
 
 @pytest.mark.parametrize("archive", stored.BACKUPS, ids=stored.name_of)
 def test_a_stored_backup_is_restored_and_goes_on(archive):
-    """The questions include a pull of each manifest and blob, whose bytes are compared by their digest."""
     with contextlib.closing(stored.Restored(archive)) as cluster:
         cluster.start()
         cluster.wait_copies()
         answers = list(cluster.then["answers"].items())
         different = [line for node in stored.numbers(cluster)
                      for line in stored.differences(cluster, node, dict(answers[node - 1::cluster.nodes]))
-                     if not any(re.match(pattern, line) for pattern in CHANGED_BY_A_RESTORE.values())]
+                     if not is_changed_by_a_restore(line)]
         assert not different, "\n".join(different)
+        pulls_all_images(cluster)
         goes_on(cluster)
 
 
@@ -76,6 +89,30 @@ def test_evidence_is_verified_again_when_the_last_node_comes_late():
 def answers_as_then(cluster, node, answers):
     different = list(stored.differences(cluster, node, answers))
     assert not different, f"node {node}:\n" + "\n".join(different)
+
+
+def is_changed_by_a_restore(line):
+    if payloads := re.fullmatch(r"/api/v1/promotions/\w+/receipt /json/payload: (\S+), was (\S+)", line):
+        now, before = (json.loads(base64.b64decode(payload)) for payload in payloads.groups())
+        return now == {**before, "predicate": {**before["predicate"], "cluster": now["predicate"]["cluster"]}}
+    return any(re.match(pattern, line) for pattern in CHANGED_BY_A_RESTORE.values())
+
+
+def pulls_all_images(cluster):
+    """The config and the layers of each manifest that the release served, from the node that joined last."""
+    blobs = {}
+    for question, answer in cluster.then["answers"].items():
+        if (name := re.fullmatch(r"/v2/(.+)/manifests/[^/]+", question)) and answer["status"] == 200:
+            manifest = cluster.call(3, question, headers=stored.ANY).json()
+            parts = [manifest["config"], *manifest["layers"]] if "config" in manifest else []
+            blobs |= {part["digest"]: name[1] for part in parts}
+    assert blobs
+    for digest, repository in blobs.items():
+        # A cache has one copy, which may have been on the node that `make` wipes.
+        if repository == "cache/build" and not blob_file(cluster.dir / "backup", digest).exists():
+            continue
+        pulled = cluster.call(3, f"/v2/{repository}/blobs/{digest}")
+        assert caisson.digest_of(pulled.body) == digest, (repository, pulled)
 
 
 def goes_on(cluster):
