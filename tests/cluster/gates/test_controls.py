@@ -33,7 +33,7 @@ def test_a_check_that_is_reported_at_one_node_opens_the_gate_at_another(cluster,
     digest = digest_at(cluster, f"dev/{name}/web", "1.0")
     waiting = ask(cluster, 2, name, "test", "prod", "1.0", wait=0)
     missing = gate(waiting, "STATUS_MISSING")
-    assert "status-check" in missing["fix"], missing
+    assert "caisson check create" in missing["fix"], missing
 
     done = run("status-check", digest, "--context", "e2e", "--state", "failure",
                "--url", "https://ci.example/1", env=admin_env(cluster, 3))
@@ -84,7 +84,7 @@ def test_a_check_about_a_part_of_an_image_is_told_the_digest_that_was_meant(clus
     assert f"the index {index.headers['Docker-Content-Digest']}" in report(config).error()[1]
     assert report(image).status == 201
     assert ask(cluster, 1, name, "dev", "test", "1.0").status == 200
-    assert "one image in it" in gate(ask(cluster, 1, name, "test", "prod", "1.0", wait=0), "STATUS_MISSING")["detail"]
+    assert "for the index" in gate(ask(cluster, 1, name, "test", "prod", "1.0", wait=0), "STATUS_MISSING")["detail"]
     view = cluster.call(1, f"{API}/repositories/{repository}/images/1.0?platform=linux/x86_64/v1")
     assert view.status == 200 and view.json()["platform"] == "linux/amd64", view
 
@@ -97,7 +97,7 @@ def test_a_long_reason_is_whole_and_a_digest_lifts_all_its_quarantines(cluster, 
         assert put_json(cluster, 1, f"{API}/quarantines", {"digest": image, "reason": reason}, "POST").status == 201
     stopped = ask(cluster, 1, name, "dev", "test", "1.0", wait=0)
     promotion, whole = stopped.json()["errors"][0]["detail"], f"{reason}; {gate(stopped, 'QUARANTINED')['fix']}"
-    remedy = gate(stopped, "QUARANTINED")["fix"].replace("quarantine lift", "hold delete")
+    remedy = gate(stopped, "QUARANTINED")["fix"]
     assert f"{reason}; {remedy}" in stopped.error()[1] and whole in promotion["summary"], stopped
     shown = run("why", promotion["id"], env=admin_env(cluster, 2)).stdout
     assert shown.count(reason) == 1 and remedy in shown, shown

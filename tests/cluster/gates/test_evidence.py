@@ -84,12 +84,12 @@ def test_a_signature_lets_a_promotion_through_that_was_blocked(cluster, keys, ru
     user, password = cluster.admin
     login = {"CAISSON_URL": cluster.url(2), "CAISSON_USER": user, "CAISSON_PASSWORD": password}
     why = run("why", promotion, env=login)
-    assert "a signature by ci is missing" in why.stdout and gate["remedy"] in why.stdout, why
+    assert "a signature by ci is missing" in why.stdout and gate["fix"] in why.stdout, why
 
     attacher.sign(2, shop.repository, shop.digest, [keys["stranger"]])
     refused = shop.promote(3)
     assert refused.status == 412, refused
-    assert "does not count" in shop.gate(refused, "sig")["detail"], refused.json()
+    assert "is not accepted" in shop.gate(refused, "sig")["detail"], refused.json()
     assert refused.json()["errors"][0]["detail"]["id"] == promotion
 
     signature = attacher.sign(2, shop.repository, shop.digest, [keys["stranger"], keys["ci"]])
@@ -280,7 +280,7 @@ def test_what_buildkit_puts_into_the_index_is_seen(cluster, keys):
     refused = shop.promote(2, tag="2.0", wait=10)
     assert shop.gate(refused, "any")["result"] == "pass", refused
     for gate in ("signed", "built"):
-        assert "nobody signed it" in shop.gate(refused, gate)["detail"], refused
+        assert "it is not signed" in shop.gate(refused, gate)["detail"], refused
     found = cluster.call(3, f"/api/v1/digests/{shop.digest}").json()["evidence"]
     assert {(one["state"], one.get("type")) for one in found} == {
         ("unsigned", "https://spdx.dev/Document"), ("unsigned", "https://slsa.dev/provenance/v0.2")}, found
@@ -295,7 +295,7 @@ def test_unsigned_sboms_need_no_key(cluster, keys):
 
     attacher.attest(1, shop.repository, shop.digest, keys["ci"], "https://spdx.dev/Document", sbom("bash"))
     refused = shop.promote(2, wait=10)
-    assert "does not count" in shop.gate(refused, "sbom")["detail"], refused
+    assert "is not accepted" in shop.gate(refused, "sbom")["detail"], refused
     attacher.attach(1, shop.repository, shop.digest, SPDX, json.dumps(sbom("bash")).encode())
     shop.committed(refused.json()["errors"][0]["detail"]["id"])
     other = cluster.push_image(1, shop.repository, "2.0", "other")

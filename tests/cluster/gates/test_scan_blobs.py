@@ -71,7 +71,7 @@ def test_gates_judge_all_of_30000_findings_at_any_node(cluster):
         assert scanned.guard("?dry_run=1", deny=[findings[-2].id])["open"][0]["code"] == "VULNERABILITY_DENIED"
         caisson.expect(cluster.call(1, f"{promotion}/cancel", "POST", {}), 200)
         scanned.guard(max={"low": 29999})
-        assert "30000 low, at most 29999: CVE-2026-100000 " in scanned.dry_run(follower)["detail"]
+        assert "30000 low, but the limit is 29999: CVE-2026-100000 " in scanned.dry_run(follower)["detail"]
         scanned.guard(max={"low": 29999}, deny=["CVE-2026-1"],
                       ignore=[{"cve": last.id, "reason": "unused", "until": "2100-01-01T00:00:00Z"}])
         assert ask(cluster, follower, scanned.name, "dev", "prod", "1").json()["state"] == "committed"
@@ -136,7 +136,7 @@ def test_results_of_level_7_are_migrated(fresh_cluster, released):
     caisson.wait_until(lambda: len(files_with(cluster, b"CVE-2026-7001")) == len(files_with(cluster, NAMES)) == 3, 30,
                        "all members have the blobs")
     assert json.loads(files_with(cluster, b'"truncated"')[0].read_bytes())["vulnerabilities"]["low"]["fixable"] == 30000
-    assert "does not record what the scanner could not judge" in scanned.dry_run()["detail"]
+    assert "does not record whether the scan was complete" in scanned.dry_run()["detail"]
     scanned.guard(deny=["CVE-2026-7001"], allowIncomplete=["old_worker"])
     assert [scanned.dry_run(node)["detail"] for node in (1, 2, 3)] == [before] * 3
     cluster.wait_same_state()

@@ -76,9 +76,9 @@ def test_only_the_remedy_gets_a_new_spelling(cluster):
     promotion = detail(stopped)
     assert promotion["reason"] == words and words in stopped.error()[1], stopped
     [gate] = [gate for gate in promotion["gates"] if gate.get("code") == "FROZEN"]
-    assert gate["remedy"] == gate["fix"].replace("freeze lift", "hold delete") != gate["fix"]
+    assert "caisson hold delete" in gate["fix"] and "remedy" not in gate
     shown = command.run(cluster, "promote", f"dev/{name}/web:1", "--to", "test", code=2)
-    assert words in shown and gate["remedy"] in shown, shown
+    assert words in shown and gate["fix"] in shown, shown
     assert ask(cluster, 1, new_name(), "dev", "test", "1").error()[1].endswith("`caisson apply -f FILE`")
 
 
