@@ -73,7 +73,7 @@ def seconds(cluster, *command):
 
 
 def backup(cluster, place):
-    return seconds(cluster, caisson.BINARY, "backup", "create", "--to", place)
+    return seconds(cluster, caisson.BINARY, "backup", "create", place)
 
 
 def beside_clients(cluster, place):

@@ -75,7 +75,7 @@ def fill(registry):
 
 
 def by_caisson(registry, cluster, _directory):
-    return [caisson.BINARY, "import", registry.url, "--server", cluster.url(1)]
+    return [caisson.BINARY, "image", "import", registry.url, "--server", cluster.url(1)]
 
 
 def by_skopeo(registry, cluster, directory):

@@ -1,5 +1,5 @@
-/* Fuzz target: the file of `caisson import --pinned`, images as arguments, and the pods of `caisson
- * grace period sync`. Input: a text. */
+/* Fuzz target: the file of `caisson image import --pinned`, images as arguments, and the pods of
+ * `caisson grace period sync`. Input: a text. */
 
 #include "base/assert.h"
 #include "base/bytes.h"

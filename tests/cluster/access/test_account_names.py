@@ -71,7 +71,7 @@ def test_people_of_a_directory(cluster, command, tmp_path):
     assert json.loads(command("directory", "test", "corp", typed, "-o", "json"))["user"] == name
     assert name in command("access", "grant", typed, "push:dev/**", code=64)
     command("access", "grant", name, "pull,push:dev/**")
-    command("explain", name, "push", "dev/web")
+    command("access", "why", name, "push", "dev/web")
     command("group", "create", "few", "--member", name)
     command("robot", "create", "ci", "--person", name)
 
@@ -79,11 +79,11 @@ def test_people_of_a_directory(cluster, command, tmp_path):
     for node, user in ((1, name), (2, typed), (3, typed)):
         cluster.push_image(node, "dev/web", "1", f"by {node}", auth=(user, key["password"]))
     assert cluster.call(1, "/v2/", auth=(PEOPLE[0], key["password"])).status == 401
-    assert f"{name}@laptop" in command("audit", "--actor", name)
-    assert "j~c3bc~rgen" in command("audit", "--actor", "j\u00fcrgen", code=64)
+    assert f"{name}@laptop" in command("audit", "list", "--actor", name)
+    assert "j~c3bc~rgen" in command("audit", "list", "--actor", "j\u00fcrgen", code=64)
     command("key", "delete", key["name"])
 
-    command("config", "export", tmp_path / "files")
+    command("config", "export", "--to", tmp_path / "files")
     assert any(name in path.read_text() for path in (tmp_path / "files").rglob("*.yaml"))
     command("apply", "-f", tmp_path / "files")
     command("user", "unlink", name, "--directory", "corp")

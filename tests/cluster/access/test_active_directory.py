@@ -65,7 +65,7 @@ def test_a_distribution_list_is_named(company):
 
 
 def test_accounts_that_may_not_log_in(company):
-    """All get the same answer; only `access test` shows the difference."""
+    """All get the same answer; only `directory test` shows the difference."""
     cluster, _ = company
     seen = {log_in(cluster, (name, samba.password(name))).body for name in ("carol", "dave", "erin")}
     assert len(seen) == 1 and b"UNAUTHORIZED" in seen.pop()

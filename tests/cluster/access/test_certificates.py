@@ -212,8 +212,8 @@ def test_issuers_of_certificates_are_set_and_listed(node, authority):
     assert [(one["name"], one["url"], one["keys"]) for one in listed] == [("mesh", "", 1)]
     wrong = node.run("issuer", "create", "leaf", "--certificate-ca-file", authority.client("leaf", WEB)[0])
     assert wrong.returncode == 64 and "CA:TRUE" in wrong.stderr, wrong
-    wrong = node.run("issuer", "put", "mesh", "--url", "https://issuer.example", "--audience", "x")
-    assert wrong.returncode == 1 and "issuer of certificates" in wrong.stderr, wrong
+    wrong = node.run("issuer", "update", "mesh", "--url", "https://issuer.example", "--audience", "x")
+    assert wrong.returncode == 64 and "issuer of certificates" in wrong.stderr, wrong
     wrong = node.run("trust", "create", "all", "--issuer", "mesh", "--claim", "uri=spiffe://example.org/*")
     assert wrong.returncode == 64 and "all" not in node.run("trust", "list").stdout, wrong
     assert node.run("issuer", "delete", "mesh").returncode == 4, "a rule needs it"

@@ -72,7 +72,7 @@ def test_a_user_changes_only_as_named(node, name, secret):
     run(node, "access", "why", "pull", "dev/web", auth=own)
     run(node, "access", "why", name, "push", "dev/web", code=2)
 
-    assert "loses 1 grant: approve:prod/**" in stderr_of(node, "user", "add", name, "--grant", "developer:dev/**")
+    run(node, "user", "update", name, "--remove-grant", "approve:prod/**", "--add-grant", "developer:dev/**")
     entry = run(node, "audit", "list", "--object", name, "-q").split()[-1]
     assert "Before:" in run(node, "audit", "show", entry)
     table = run(node, "audit", "list", "--object", name)
@@ -133,7 +133,7 @@ def test_removing_people_names_the_gates_that_need_them(node, name):
     assert eyes in said and vote in said
 
     assert name not in json.dumps(node.call(1, "/api/v1/access/shortfalls").json())
-    assert eyes in stderr_of(node, "user", "remove", bob)
+    assert eyes in run(node, "user", "delete", bob)
     assert "the gate eyes of stage prod cannot pass" in run(node, "doctor", code=1)
     assert "pass" not in run(node, "group", "delete", name), "it was lost before"
 
@@ -175,7 +175,6 @@ def test_groups_and_robots(node, name):
     assert f"pull,push:c/** (group:{name})" in run(node, "robot", "show", name)
     assert "o~27~brien" in run(node, "group", "update", name, "--add-member", "o'brien", code=1)
     assert "not in the list" in run(node, "group", "update", name, "--remove-claim", "sso:x", code=1)
-    assert f"loses 1 member: {admin}" in stderr_of(node, "group", "add", name, "--member", name)
 
 
 def test_keys_by_name_place_or_prefix(node, name):

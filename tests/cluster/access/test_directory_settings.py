@@ -1,4 +1,4 @@
-"""Settings and habits of directories, and what `access test` and `doctor` say about mistakes."""
+"""Settings and habits of directories, and what `directory test` and `doctor` say about mistakes."""
 import pytest
 
 import caisson

@@ -264,8 +264,9 @@ def test_changes_at_the_same_moment_all_count(cluster, name):
     command.run(cluster, "group", "update", name, "--add-member", name, "--remove-member", f"group:{teams[0]}")
     assert cluster.call(1, group).json()["members"] == [name] + [f"group:{team}" for team in teams[1:]]
     assert cluster.call(1, group, "PUT", {"members": [], "add_members": [name]}).status == 400
-    for typed in ((name, "--remove-member", name + "x"), (name + "x", "--remove-member", name)):
-        assert "not a direct member" in command.run(cluster, "group", "add", *typed, code=1)
+    for typed, words in (((name, "--remove-member", name + "x"), "not a direct member"),
+                         ((name + "x", "--remove-member", name), "there is no group")):
+        assert words in command.run(cluster, "group", "update", *typed, code=1)
     assert cluster.call(1, group + "x").status == 404
 
     at_once(cluster, [("PUT", user + "/password", {"password": "a new password"})]
@@ -295,11 +296,12 @@ def test_the_audit_trail_has_what_comes_back_leaves_and_enters(cluster, name, tm
     digest = cluster.push_image(1, repository, "1", name)
     login = new_user(cluster, name, ["pull", "push"], f"{name}/**")
     change(cluster, "DELETE", f"/v2/{repository}/manifests/1")
-    for arguments in (["undelete", f"{repository}:1"], ["tag", "expire", f"{repository}:1", "--in", "1h"],
-                      ["tag", "expire", f"{repository}:1", "--never"], ["export", f"{repository}:1", "--to", file],
-                      ["import", file, "--into", name], ["import", file, "--into", name]):
+    for arguments in (["tag", "restore", f"{repository}:1"], ["tag", "expire", f"{repository}:1", "--for", "1h"],
+                      ["tag", "expire", f"{repository}:1", "--never"],
+                      ["image", "export", f"{repository}:1", "--to", file],
+                      ["image", "import", file, "--into", name], ["image", "import", file, "--into", name]):
         command.run(cluster, *arguments, auth=login)
-    entries = [json.loads(line) for line in command.run(cluster, "audit", "-o", "json", "--actor", name).splitlines()]
+    entries = json.loads(command.run(cluster, "audit", "list", "-o", "json", "--actor", name))["entries"]
     assert [(entry["action"], entry["object"]) for entry in entries] == [
         ("manifest.restored", f"{repository}:1"), ("tag-end.set", f"{repository}:1"),
         ("tag-end.removed", f"{repository}:1"), ("images.exported", repository), ("images.imported", file)]

@@ -271,7 +271,7 @@ def test_what_a_job_pushes_says_so(trusting, issuer, run):
         assert trusting.call(1, f"/api/v1/digests/{digest}").json()["origins"] == [wanted]
     by_hand = trusting.push_image(1, "dev/from", "hand", "by hand")
     assert trusting.call(2, f"/api/v1/digests/{by_hand}").json()["origins"] == []
-    told = run("digest", digests[0], env=admin_env(trusting, 3))
+    told = run("image", "show", digests[0], env=admin_env(trusting, 3))
     assert "pushed by a job of github, from org/app, ref refs/heads/main" in told.stdout, told
     assert trusting.call(2, "/v2/dev/from/manifests/v1", "DELETE", auth=("x", key)).status == 202
     entries = trusting.call(2, "/api/v1/audit/entries?object=dev/from:v1&action=tag.removed").json()["entries"]

@@ -89,7 +89,7 @@ def test_only_a_refusal_ends_access(place, run):
     assert re.search(r"lea@laptop .* yes\n", run("key", "list", env=admin_env(cluster, 1)).stdout)
 
     told = cluster.log(1) + "".join(run(*command, env=admin_env(cluster, 1)).stdout
-                                    for command in (("audit", "-o", "json"), ("config", "export")))
+                                    for command in (("audit", "list", "-o", "json"), ("config", "export")))
     tokens = place.issuer.refresh_tokens()
     assert "link.changed" in told and len(tokens) > 2 and not any(token in told for token in tokens)
     assert cluster.call(1, "/api/v1/users/lea", "DELETE").status in (200, 204)

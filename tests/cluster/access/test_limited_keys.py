@@ -100,7 +100,7 @@ def test_commands_work_within_the_limit(cluster, world):
     assert f"test/{name}/web" in run(cluster, "stage", "lockfile", "test", "--pipeline", name, auth=key)
     assert "limited" in run(cluster, "tag", "list", f"dev/{other}/web", auth=key, code=2)
     assert "limited" in run(cluster, "user", "list", auth=key, code=2)
-    assert "limits of the key" in run(cluster, "explain", key[0], "pull", f"dev/{other}/web", auth=key, code=2)
+    assert "limits of the key" in run(cluster, "access", "why", key[0], "pull", f"dev/{other}/web", auth=key, code=2)
     cluster.push_image(1, f"dev/{name}/web", "1.1", name + "2")
     run(cluster, "promote", f"dev/{name}/web:1.1", "--to", "test",
         auth=limited(cluster, world.owner, "promoter", "promote:**"))

@@ -51,7 +51,7 @@ def test_login_and_logout(cluster, person):
 
 def test_stored_in_dockers_file(cluster, person):
     server = host(cluster, 2)
-    person.log_in("http://" + server, "--store", "--expires", "1h")
+    person.log_in("http://" + server, "--store", "--for", "1h")
     kept = json.loads(person.config.read_text())
     assert list(kept["auths"]) == [server] and person.config.stat().st_mode & 0o77 == 0
     person.must(caisson.BINARY, "logout", server)

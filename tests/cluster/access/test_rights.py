@@ -42,13 +42,14 @@ def test_groups_and_refusals(cluster, name):
     assert ann[0] in run(cluster, "group", "show", "in" + name)
 
 
-def test_old_users_keep_their_refusals(cluster, name):
-    """A script that sets bindings in the old way does not know about them."""
+def test_new_grants_keep_the_refusals_of_a_user(cluster, name):
+    """A script that only sets bindings does not know about them."""
     ann = new_user(cluster, "ann" + name, ["pull"], name + "/**")
     run(cluster, "access", "deny", ann[0], f"pull:{name}/secret")
-    run(cluster, "user", "add", ann[0], "--grant", f"pull,push:{name}/**")
+    bindings = [{"repositories": f"{name}/**", "actions": ["pull", "push"]}]
+    assert cluster.call(2, f"/api/v1/users/{ann[0]}", "PUT", {"bindings": bindings}).status == 200
     user = cluster.call(3, f"/api/v1/users/{ann[0]}").json()
-    assert user["bindings"] == [{"repositories": f"{name}/**", "actions": ["pull", "push"]}]
+    assert user["bindings"] == bindings
     assert user["deny"] == [{"repositories": f"{name}/secret", "actions": ["pull"]}]
     put = cluster.call(3, f"/api/v1/users/{ann[0]}", "PUT", user)
     assert put.status == 200 and put.json() == user, put
@@ -100,28 +101,27 @@ def test_public_images(cluster, name):
 def test_explain(cluster, name):
     ann = new_user(cluster, "ann" + name, ["pull", "push"], name + "/**")
     app = name + "/app"
-    assert "push:" in run(cluster, "explain", ann[0], "push", app)
+    assert "push:" in run(cluster, "access", "why", ann[0], "push", app)
     run(cluster, "access", "deny", ann[0], f"push:{app}")
-    assert "is refused by push:" in run(cluster, "explain", ann[0], "add", app, code=2)
-    about_herself = run(cluster, "explain", ann[0], "push", "other/app", auth=ann, code=2)
+    assert "is refused by push:" in run(cluster, "access", "why", ann[0], "add", app, code=2)
+    about_herself = run(cluster, "access", "why", ann[0], "push", "other/app", auth=ann, code=2)
     assert f"caisson access grant {ann[0]} 'push:other/app'" in about_herself
-    assert "only administrators" in run(cluster, "explain", "admin", "push", app, auth=ann, code=2)
+    assert "only administrators" in run(cluster, "access", "why", "admin", "push", app, auth=ann, code=2)
     for node in (1, 2, 3):
         refused = cluster.call(node, f"/v2/{app}/blobs/uploads/", "POST", b"", auth=ann)
         request, first = refused.headers["X-Request-Id"], refused.json()["errors"][0]
         assert refused.status == 403 and first["detail"]["request"] == request, refused
-        assert "is refused by push:" in run(cluster, "explain", "--request", request, auth=ann,
-                                            code=2)
+        assert "is refused by push:" in run(cluster, "request", "show", request, auth=ann, code=2)
     assert "is refused by push:" in run(cluster, "request", "show", request, auth=ann, code=2)
     run(cluster, "access", "revoke", ann[0], f"push:{app}", "--deny")
     then = cluster.call(1, f"/api/v1/access/explain?request={request}").json()
     assert (then["allowed"], then["user"], then["way_out"] is None) == (False, ann[0], False)
     other = new_user(cluster, "bob" + name, ["pull"], name + "/**")
-    run(cluster, "explain", "--request", request, auth=other, code=1)
+    run(cluster, "request", "show", request, auth=other, code=1)
 
 
 def test_pipelines_name_groups(cluster, name):
-    """The members of the group can approve; `pipeline apply` warns only of groups that do not exist."""
+    """The members of the group can approve; `apply` warns only of groups that do not exist."""
     ann = new_user(cluster, "ann" + name, ["pull", "approve"], f"{name}-*/**")
     bob = new_user(cluster, "bob" + name, ["pull", "approve"], f"{name}-*/**")
     run(cluster, "group", "create", "in" + name, "--member", ann[0])
@@ -137,9 +137,9 @@ def test_pipelines_name_groups(cluster, name):
     path = f"/api/v1/promotions/{asked.json()['id']}/approvals"
     assert cluster.call(3, path, "POST", {"decision": "approve"}, auth=bob).status == 403
     assert cluster.call(3, path, "POST", {"decision": "approve"}, auth=ann).status == 200
-    assert "promotions only" in run(cluster, "explain", ann[0], "push", name + "-prod/app", code=2)
+    assert "promotions only" in run(cluster, "access", "why", ann[0], "push", name + "-prod/app", code=2)
     assert f"caisson promote {name}-dev/app:TAG --to prod" in run(
-        cluster, "explain", "admin", "push", name + "-prod/app", code=2)
+        cluster, "access", "why", "admin", "push", name + "-prod/app", code=2)
 
 
 def test_explain_knows_other_rules_than_grants(cluster, name):
@@ -151,28 +151,28 @@ def test_explain_knows_other_rules_than_grants(cluster, name):
          "tags": {"version": "semver"}}]}
     assert cluster.call(1, f"/api/v1/pipelines/{name}", "PUT", document).status == 200
     run(cluster, "promote", dev + ":1.0.0", "--to", "prod", "--pipeline", name)
-    run(cluster, "explain", "admin", "promote", dev + ":1.0.0")
-    assert ":TAG" in run(cluster, "explain", "admin", "promote", dev + ":", code=1)  # An unset variable.
-    missing = run(cluster, "explain", "admin", "promote", dev + ":9.9", code=2)
+    run(cluster, "access", "why", "admin", "promote", dev + ":1.0.0")
+    assert ":TAG" in run(cluster, "access", "why", "admin", "promote", dev + ":", code=1)  # An unset variable.
+    missing = run(cluster, "access", "why", "admin", "promote", dev + ":9.9", code=2)
     assert f"{dev} has no tag 9.9" in missing
-    assert "no manifest" in run(cluster, "explain", "admin", "pull", f"{dev}@sha256:{'0' * 64}", code=2)
-    run(cluster, "explain", "admin", "push", dev + ":9.9")  # This creates it.
+    assert "no manifest" in run(cluster, "access", "why", "admin", "pull", f"{dev}@sha256:{'0' * 64}", code=2)
+    run(cluster, "access", "why", "admin", "push", dev + ":9.9")  # This creates it.
     cluster.push_image(2, dev, "1.0.0", name + "2")
-    assert "1.0.0" in run(cluster, "explain", "admin", "promote", dev + ":1.0.0", code=2)
+    assert "1.0.0" in run(cluster, "access", "why", "admin", "promote", dev + ":1.0.0", code=2)
 
     hold = cluster.call(2, "/api/v1/holds", "POST", {"pipeline": name, "reason": "audit week"})
     assert hold.status == 201, hold
-    assert "audit week" in run(cluster, "explain", "admin", "promote", dev, code=2)
+    assert "audit week" in run(cluster, "access", "why", "admin", "promote", dev, code=2)
     cluster.call(2, f"/api/v1/holds/{hold.json()['id']}", "DELETE")
-    run(cluster, "explain", "admin", "promote", dev)
+    run(cluster, "access", "why", "admin", "promote", dev)
 
-    run(cluster, "explain", "admin", "delete", f"{dev}@{first}")
+    run(cluster, "access", "why", "admin", "delete", f"{dev}@{first}")
     run(cluster, "lease", "create", f"{dev}@{first}", "--holder", "cluster/a", "--for", "1h")
-    assert "in use" in run(cluster, "explain", "admin", "delete", f"{dev}@{first}", code=2)
+    assert "in use" in run(cluster, "access", "why", "admin", "delete", f"{dev}@{first}", code=2)
 
     quota = cluster.call(3, "/api/v1/quotas", "PUT", {"repositories": dev, "max_bytes": 1, "force": True})
     assert quota.status in (200, 201, 204), quota
-    assert "quota" in run(cluster, "explain", "admin", "push", dev, code=2)
+    assert "quota" in run(cluster, "access", "why", "admin", "push", dev, code=2)
     cluster.call(3, f"/api/v1/quotas?repositories={dev}", "DELETE")
 
 
@@ -218,7 +218,7 @@ def test_robots_have_grants_and_groups(cluster, name):
     run(cluster, "access", "revoke", robot, f"pull:{name}/app")
     run(cluster, "group", "create", "in" + name, "--member", robot, "--grant", f"pull:{name}/*")
     assert pull(cluster, 1, name + "/app", (robot, key)) == 200
-    assert "of group in" + name in run(cluster, "explain", robot, "pull", name + "/app")
+    assert "of group in" + name in run(cluster, "access", "why", robot, "pull", name + "/app")
     run(cluster, "access", "deny", robot, f"pull:{name}/app")
     assert pull(cluster, 2, name + "/app", (robot, key)) == 403
     assert cluster.call(3, f"/api/v1/robots/{robot}").json()["deny"] == [

@@ -25,7 +25,7 @@ def key_of(cluster, run, *arguments):
 
 
 def test_a_key_is_a_login(cluster, run, person):
-    key = key_of(cluster, run, "add", "robot-ci", "--person", person[0], "--expires", "90d",
+    key = key_of(cluster, run, "create", "robot-ci", "--person", person[0], "--for", "90d",
                  "--grant", "pull,push:robots/**")
     cluster.push_image(2, "robots/app", "1.0", "robots", ("robot-ci", key))
     assert statuses(cluster, ("robot-ci", key), "/v2/robots/app/tags/list") == [200] * 3
@@ -36,7 +36,7 @@ def test_a_key_is_a_login(cluster, run, person):
         assert statuses(cluster, login) == [401] * 3, login
     renamed = cluster.call(1, "/api/v1/robots/robot-cd", "PUT", {"name": "robot-ci", "person": person[0]})
     assert renamed.status == 400 and "names cannot be changed" in renamed.error()[1], renamed
-    again = run("robot", "add", "robot-ci", "--person", person[0], env=admin_env(cluster, 2))
+    again = run("robot", "create", "robot-ci", "--person", person[0], env=admin_env(cluster, 2))
     assert again.returncode == 4 and "already" in again.stderr and not again.stdout, again
     assert person[0] in run("robot", "list", env=admin_env(cluster, 2)).stdout
     subjects = [cluster.call(3, f"/api/v1/access/subjects/{name}").json() for name in (person[0], "robot-ci")]
@@ -51,7 +51,7 @@ def test_a_key_is_a_login(cluster, run, person):
 
 def test_rotated_under_load_then_ended(cluster, run, person):
     """Programs that switch to the new key as soon as they see it are never refused."""
-    keys = [key_of(cluster, run, "add", "robot-turn", "--person", person[0], "--grant", "pull:robots/**")]
+    keys = [key_of(cluster, run, "create", "robot-turn", "--person", person[0], "--grant", "pull:robots/**")]
     seen, until = [], time.monotonic() + 60
 
     def work(node):
@@ -68,8 +68,8 @@ def test_rotated_under_load_then_ended(cluster, run, person):
             job.result()
     assert set(seen) == {200}, "a valid key was refused"
     assert statuses(cluster, ("robot-turn", keys[0])) == [200] * 3
-    refused = run("robot", "rotate", "robot-turn", "--expires", "0", env=admin_env(cluster, 2))
-    assert refused.returncode == 1 and "expires" in refused.stderr and not refused.stdout, refused
+    refused = run("robot", "rotate", "robot-turn", "--for", "0", env=admin_env(cluster, 2))
+    assert refused.returncode == 64 and "expires" in refused.stderr and not refused.stdout, refused
     refused = cluster.call(3, "/api/v1/robots/robot-turn/keys", "POST", {"expires": "3651d"})
     assert refused.status == 400 and "at most ten years" in refused.error()[1], refused
     keys.append(key_of(cluster, run, "rotate", "robot-turn", "--overlap", "1s"))

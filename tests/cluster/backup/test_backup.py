@@ -68,7 +68,7 @@ def document(text):
 
 
 def copy(at, cluster, place, *options, **more):
-    return document(at(cluster, "backup", "create", "--to", place, "-o", "json", *options, **more))
+    return document(at(cluster, "backup", "create", place, "-o", "json", *options, **more))
 
 
 # --- a new cluster ---
@@ -119,7 +119,7 @@ def test_old_tags_wait_for_a_person(fresh, at, restored, tmp_path):
     cluster = fresh(nodes=1)
     cluster.push_image(1, "dev/a", "1.0", "x")
     cluster.push_image(1, "dev/a", "2.0", "y")
-    at(cluster, "tag", "expire", "dev/a:1.0", "--in", "40s")
+    at(cluster, "tag", "expire", "dev/a:1.0", "--for", "40s")
     copy(at, cluster, tmp_path / "place")
     caisson.wait_until(lambda: "1.0" not in contents(cluster, "dev/a"), 100, "the tag ends in the old cluster")
     new = restored(tmp_path / "place", tmp_path / "data")
@@ -196,7 +196,7 @@ def test_a_damaged_state_does_not_keep_old_backups(cluster, at, tmp_path):
     # If its list is damaged, too, nobody knows which content it needs.
     for ending in ("state", "blobs"):
         max(place.glob(f"moments/*.{ending}")).write_bytes(b"")
-    assert "is damaged" in at(cluster, "backup", "create", "--to", place, "--keep", "2", code=1)
+    assert "is damaged" in at(cluster, "backup", "create", place, "--keep", "2", code=1)
 
 
 @pytest.mark.long
@@ -232,7 +232,7 @@ def test_several_may_copy_into_a_bucket(cluster, at, tmp_path):
     other.parent.mkdir(exist_ok=True)
     for note in (other, old):
         note.write_text("x")
-    said = at(cluster, "backup", "create", "--to", place, "--keep", "1", **settings)
+    said = at(cluster, "backup", "create", place, "--keep", "1", **settings)
     assert "older backups were not removed" in said and len(list(remote.glob("moments/*.json"))) == 2
     assert list(remote.glob("partial/*")) == [other]
     newest = max(remote.glob("moments/*.json")).stem
@@ -240,7 +240,7 @@ def test_several_may_copy_into_a_bucket(cluster, at, tmp_path):
     assert len(list(remote.glob("moments/*.json"))) == 2
     # Somebody else removes old backups.
     other.rename(remote / "partial" / f"remove-{now}-1")
-    assert "is running there" in at(cluster, "backup", "create", "--to", place, code=1, **settings)
+    assert "is running there" in at(cluster, "backup", "create", place, code=1, **settings)
     shutil.rmtree(remote / "partial")
     copy(at, cluster, place, "--keep", "1", **settings)
     last, = remote.glob("moments/*.json")
@@ -313,7 +313,7 @@ def test_a_dead_node_costs_its_time_once(fresh, at, tmp_path):
     for node, digest in itertools.product(living, lost):
         blob_file(cluster.data_dir(node), digest).unlink(missing_ok=True)
     began = time.monotonic()
-    said = at(cluster, "backup", "create", "--to", place, "--keep", "1", "-o", "json", code=1, node=living[0])
+    said = at(cluster, "backup", "create", place, "--keep", "1", "-o", "json", code=1, node=living[0])
     caisson.expect_within(began, 20 * caisson.BUSY)
     result = document(said)
     assert set(result["missing"]) == set(lost) and result["unreachable"] == 40, result
@@ -333,7 +333,7 @@ def test_only_good_copies_are_counted(fresh, at, tmp_path):
     with blob_file(cluster.data_dir(1), caisson.digest_of(layer)).open("r+b") as file:
         file.seek(4_900_000)
         file.write(b"damaged")
-    result = document(at(cluster, "backup", "create", "--to", tmp_path / "place", "-o", "json", code=1))
+    result = document(at(cluster, "backup", "create", tmp_path / "place", "-o", "json", code=1))
     assert result["missing"] == [caisson.digest_of(layer)]
     assert result["copied_bytes"] == result["bytes"] - len(layer) == len(config) + len(manifest)
 
@@ -344,7 +344,7 @@ def test_an_interrupted_backup_goes_on(fresh, at, tmp_path):
     temporary.mkdir()
     for i in range(60):
         cluster.push_image(1, "dev/a", f"{i}", i)
-    with subprocess.Popen([caisson.BINARY, "backup", "create", "--to", place], stdout=subprocess.DEVNULL,
+    with subprocess.Popen([caisson.BINARY, "backup", "create", place], stdout=subprocess.DEVNULL,
                           env={**environment(cluster, node=1), "TMPDIR": str(temporary)}) as process:
         caisson.wait_until(lambda: process.poll() is not None or len(list(place.glob("blobs/sha256/*/*"))) > 5, 60,
                            "it copies")
@@ -373,7 +373,7 @@ def full_disk(binary, cluster, size, *arguments):
 def test_a_disk_that_fills_up_is_named(cluster, at, binary, tmp_path):
     cluster.push_blob(1, "dev/a", os.urandom(3 << 20))
     place = tmp_path / "small"
-    done = full_disk(binary, cluster, "2m", place, "backup", "create", "--to", place)
+    done = full_disk(binary, cluster, "2m", place, "backup", "create", place)
     assert done.returncode == 1 and "No space left" in done.stderr, done
     copy(at, cluster, tmp_path / "place")
     data = tmp_path / "data"
@@ -401,7 +401,7 @@ def test_damaged_content_is_found_and_copied_again(fresh, at, restored, tmp_path
     assert new.call(1, f"/v2/dev/a/blobs/{layer}").status != 200
 
     # So does a restore into a cluster that lacks this content.
-    into = ("backup", "restore", place, "--repository", "dev/a", "--server", new.urls[0])
+    into = ("image", "import", "--from-backup", place, "--repositories", "dev/a", "--server", new.urls[0])
     assert f"{layer} is damaged in the backup" in at(cluster, *into, code=1)
 
     said = at(cluster, "backup", "verify", place, code=1)
@@ -440,7 +440,7 @@ def test_a_damaged_state_makes_no_cluster(cluster, repository, at, restored, tmp
     assert f"{about.name} is damaged" in said and said.count("iB ") == 1, said
     path.write_bytes(good)
     # The directory can be used for a good backup.
-    again = restored(place, data, "--at", about.stem)
+    again = restored(place, data, "--backup", about.stem)
     assert again.done.returncode == 0, again.done
     again.serve()
     again.admin = cluster.admin
@@ -454,31 +454,32 @@ def test_images_come_back_into_a_running_cluster(cluster, repository, at, tmp_pa
     copy(at, cluster, place)
     for digest, _ in before.values():
         assert cluster.call(1, f"/v2/{repository}/manifests/{digest}", "DELETE").status == 202
-    at(cluster, "backup", "restore", place, "--repository", f"{repository}:1.0")
+    at(cluster, "image", "import", "--from-backup", place, "--repositories", f"{repository}:1.0")
     assert contents(cluster, repository) == {"1.0": before["1.0"]}
     entries = cluster.call(1, f"{API}/audit/entries?action=images.restored").json()["entries"]
     assert entries[-1]["after"] == {"repositories": [repository]}
-    # Images pushed since then stay, unless --overwrite is given.
+    # Images pushed since then stay, unless --force is given.
     other = cluster.push_image(2, repository, "2.0", repository + "other")
-    at(cluster, "backup", "restore", place, "--repository", repository, code=4)
+    at(cluster, "image", "import", "--from-backup", place, "--repositories", repository, code=4)
     assert contents(cluster, repository)["2.0"][0] == other
-    at(cluster, "backup", "restore", place, "--repository", repository, "--overwrite")
+    at(cluster, "image", "import", "--from-backup", place, "--repositories", repository, "--force")
     assert contents(cluster, repository) == before
-    at(cluster, "backup", "restore", place, "--repository", repository, "--into", "again")
+    at(cluster, "image", "import", "--from-backup", place, "--repositories", repository, "--into", "again")
     assert contents(cluster, f"again/{repository}") == before
     for name in ("none/here", f"{repository}:none"):
-        assert "has no tag in" in at(cluster, "backup", "restore", place, "--repository", name, code=1)
+        assert "has no tag in" in at(cluster, "image", "import", "--from-backup", place, "--repositories", name, code=1)
 
 
 def test_a_stage_gets_the_tagged_images_of_a_backup(cluster, repository, at, tmp_path):
     name = f"stage-{repository.replace('/', '-')}"
-    stages = [{"name": "dev", "repos": f"{name}/dev/**", "write": "open"},
-              {"name": "prod", "repos": f"{name}/prod/**", "write": "promotion-only", "from": "dev"}]
-    (tmp_path / "pipeline.json").write_text(json.dumps({"pipeline": name, "stages": stages}))
+    stages = [{"name": "dev", "repositories": f"{name}/dev/**", "write": "open"},
+              {"name": "prod", "repositories": f"{name}/prod/**", "write": "promotion-only", "from": "dev"}]
+    (tmp_path / "pipeline.json").write_text(json.dumps({"kind": "pipeline", "name": name, "stages": stages}))
     at(cluster, "apply", "-f", tmp_path / "pipeline.json")
     cluster.push_image(1, repository, "2.0", repository + "moved on")
     copy(at, cluster, tmp_path / "place")
-    restore = ("backup", "restore", tmp_path / "place", "--repository", repository, "--into", f"{name}/prod")
+    restore = ("image", "import", "--from-backup", tmp_path / "place", "--repositories", repository,
+               "--into", f"{name}/prod")
     at(cluster, *restore, code=1)
     assert "only tagged images" in at(cluster, *restore, "--as-release")
     assert contents(cluster, f"{name}/prod/{repository}") == contents(cluster, repository)
@@ -499,17 +500,15 @@ def test_refusals_say_what_helps(cluster, at, run, tmp_path):
     name = f"reader-{os.getpid()}-{next(numbers)}"
     user = {"password": PASSWORD, "bindings": [{"repositories": "**", "actions": ["pull", "push"]}]}
     assert cluster.call(1, f"{API}/users/{name}", "PUT", user).status == 201
-    denied = run("backup", "create", "--to", tmp_path / "place", env=environment(cluster, (name, PASSWORD), node=1))
+    denied = run("backup", "create", tmp_path / "place", env=environment(cluster, (name, PASSWORD), node=1))
     assert denied.returncode == 2, denied
     (tmp_path / "other").mkdir()
     (tmp_path / "other" / "letter.txt").write_text("x")
-    assert "other files" in at(cluster, "backup", "create", "--to", tmp_path / "other", code=1)
+    assert "other files" in at(cluster, "backup", "create", tmp_path / "other", code=1)
     for arguments, words in ((("create",), "one backup location"), (("restore", tmp_path), "--data-dir"),
-                             (("create", "--to", "rclone:x"), "REMOTE"),
-                             (("restore", tmp_path, "--data-dir", "x", "--repository", "y"), "use only one of them"),
-                             (("restore", tmp_path, "--data-dir", "x", "--into", "y"), "--repository"),
-                             (("create", "--to", tmp_path, "--keep", "0"), "--keep"),
-                             (("create", "--to", tmp_path, "--rate", "fast"), "--rate")):
+                             (("create", "rclone:x"), "REMOTE"),
+                             (("create", tmp_path, "--keep", "0"), "--keep"),
+                             (("create", tmp_path, "--rate", "fast"), "--rate")):
         done = run("backup", *arguments, env=environment(cluster, node=1))
         assert done.returncode != 0 and words in done.stderr, done
     assert "no complete backup" in at(cluster, "backup", "verify", tmp_path, code=1)

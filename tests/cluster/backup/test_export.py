@@ -63,40 +63,40 @@ def _at(run):
 
 def test_all_that_belongs_to_an_image_arrives(cluster, other, image, at, tmp_path):
     bundle, key = tmp_path / "bundle.tar", tmp_path / "cluster.pub"
-    at(cluster, "export", image, "--to", bundle)
-    key.write_text(at(cluster, "signing-key"))
-    at(other, "import", bundle, "--trust", key)
+    at(cluster, "image", "export", image, "--to", bundle)
+    key.write_text(at(cluster, "signing-key", "show"))
+    at(other, "image", "import", bundle, "--trust", key)
     there = contents(other, image)
     assert there == contents(cluster, image)
     assert len(there) == 3 and len(there["1.0"][1]) == 1, there
     # The same as a directory, with another name.
-    at(cluster, "export", f"{image}:1.0", "--to", f"{tmp_path}/layout/")
-    at(other, "import", f"{tmp_path}/layout", "--trust", key, "--into", "again")
+    at(cluster, "image", "export", f"{image}:1.0", "--to", f"{tmp_path}/layout/")
+    at(other, "image", "import", f"{tmp_path}/layout", "--trust", key, "--into", "again")
     assert contents(other, f"again/{image}")["1.0"] == there["1.0"]
 
 
 def test_the_next_file_has_only_what_is_new(cluster, other, image, at, tmp_path):
     first, second = tmp_path / "first.tar", tmp_path / "second.tar"
-    at(cluster, "export", image, "--to", first)
+    at(cluster, "image", "export", image, "--to", first)
     cluster.push_image(1, image, "2.0", image + "new")
-    said = at(cluster, "export", image, "--to", second, "--since", first)
+    said = at(cluster, "image", "export", image, "--to", second, "--base", first)
     assert "omitted (already in" in said
     key = tmp_path / "key"
-    key.write_text(at(cluster, "signing-key"))
+    key.write_text(at(cluster, "signing-key", "show"))
     with tarfile.open(second) as tar:
         content = [tar.extractfile(name).read() for name in tar.getnames()]
     assert cluster.image(image + "new")[1] in content
     assert cluster.image(image + "second")[1] not in content
-    assert "was left out" in at(other, "import", second, "--trust", key, code=1)
-    at(other, "import", first, "--trust", key)
-    at(other, "import", second, "--trust", key)
+    assert "was left out" in at(other, "image", "import", second, "--trust", key, code=1)
+    at(other, "image", "import", first, "--trust", key)
+    at(other, "image", "import", second, "--trust", key)
     assert contents(other, image) == contents(cluster, image)
 
 
 def test_an_image_leaves_by_its_digest(cluster, other, image, at, tmp_path):
     digest, attached = contents(cluster, image)["1.0"]
-    at(cluster, "export", f"{image}@{digest}", "--to", tmp_path / "bundle.tar")
-    at(other, "import", tmp_path / "bundle.tar", "--trust", key_file(cluster, at, tmp_path))
+    at(cluster, "image", "export", f"{image}@{digest}", "--to", tmp_path / "bundle.tar")
+    at(other, "image", "import", tmp_path / "bundle.tar", "--trust", key_file(cluster, at, tmp_path))
     assert [tag[-4:] for tag in contents(other, image)] == [".sig"]
     assert other.call(1, f"/v2/{image}/manifests/{digest}", headers={"Accept": INDEX}).status == 200
     assert [one["digest"] for one in other.call(1, f"/v2/{image}/referrers/{digest}").json()["manifests"]] == attached
@@ -104,27 +104,29 @@ def test_an_image_leaves_by_its_digest(cluster, other, image, at, tmp_path):
 
 def test_one_platform_leaves_with_its_signature(cluster, other, image, at, tmp_path):
     bundle, key = tmp_path / "bundle.tar", key_file(cluster, at, tmp_path)
-    said = at(cluster, "export", image, "--platform", "linux/aarch64", "--to", bundle)
+    said = at(cluster, "image", "export", image, "--platform", "linux/aarch64", "--to", bundle)
     assert f"skipped {image}:tmp: it has none of these platforms" in said
     assert cluster.image(image + "amd64")[1] not in bundle.read_bytes()
-    assert "lacks linux/amd64" in at(other, "import", bundle, "--trust", key)
+    assert "lacks linux/amd64" in at(other, "image", "import", bundle, "--trust", key)
     arm = caisson.digest_of(cluster.image(image + "arm64")[2])
     assert contents(other,
                     image)["1.0"][0] == arm and list(contents(other, image))[1:] == [arm.replace(":", "-") + ".sig"]
     for tag in "tmp", "1.0":
-        said = at(cluster, "export", f"{image}:{tag}", "--platform", "linux/amd64", "--platform", "linux/arm46",
-                  "--to", bundle, "-o", "json")
+        said = at(cluster, "image", "export", f"{image}:{tag}", "--platform", "linux/amd64",
+                  "--platform", "linux/arm46", "--to", bundle, "-o", "json")
         assert json.loads(said)["skipped"] == ["linux/arm46: no image has this platform"]
-    assert "none of these" in at(cluster, "export", f"{image}:1.0", "--platform", "linux/s390x", "--to", bundle, code=1)
-    assert "linux/amd64" in at(cluster, "export", image, "--platform", "arm64", "--to", bundle, code=64)
+    assert "none of these" in at(cluster, "image", "export", f"{image}:1.0", "--platform", "linux/s390x",
+                                 "--to", bundle, code=1)
+    assert "linux/amd64" in at(cluster, "image", "export", image, "--platform", "arm64", "--to", bundle, code=64)
 
 
 @pytest.mark.parametrize("platforms", [(), ("--platform", "linux/amd64", "--platform", "linux/arm64")])
 def test_nobody_takes_a_platform_out_on_the_way(cluster, other, image, at, tmp_path, platforms):
     bundle, arm = tmp_path / "bundle.tar", caisson.digest_of(cluster.image(image + "arm64")[2])
-    at(cluster, "export", f"{image}:1.0", *platforms, "--to", bundle)
+    at(cluster, "image", "export", f"{image}:1.0", *platforms, "--to", bundle)
     bundle.write_bytes(rewrite(bundle, lambda name, old: None if name.endswith(arm[7:]) else old))
-    assert f"{arm} is missing" in at(other, "import", bundle, "--trust", key_file(cluster, at, tmp_path), code=1)
+    assert f"{arm} is missing" in at(other, "image", "import", bundle, "--trust", key_file(cluster, at, tmp_path),
+                                     code=1)
     assert contents(other, image) == {}
 
 
@@ -132,10 +134,10 @@ def test_a_pattern_passes_over_what_lacks_the_tag(cluster, at, tmp_path):
     folder, bundle = f"gap/some-{os.getpid()}", tmp_path / "bundle.tar"
     cluster.push_image(1, f"{folder}/a", "1.3", folder)
     cluster.push_image(1, f"{folder}/b", "1.4", folder)
-    assert "matches no image" in at(cluster, "export", f"{folder}/b", f"{folder}/**:2", "--to", bundle, code=1)
-    assert "no such image" in at(cluster, "export", f"{folder}/b", f"{folder}/a:1.4", "--to", bundle, code=1)
+    assert "matches no image" in at(cluster, "image", "export", f"{folder}/b", f"{folder}/**:2", "--to", bundle, code=1)
+    assert "no such image" in at(cluster, "image", "export", f"{folder}/b", f"{folder}/a:1.4", "--to", bundle, code=1)
     assert not bundle.exists()
-    said = json.loads(at(cluster, "export", f"{folder}/**:1.4", f"{folder}/b", "--to", bundle, "-o", "json"))
+    said = json.loads(at(cluster, "image", "export", f"{folder}/**:1.4", f"{folder}/b", "--to", bundle, "-o", "json"))
     assert (said["images"], said["skipped"]) == (1, [f"{folder}/a:1.4: there is no such image"])
 
 
@@ -161,8 +163,8 @@ def damage(content):
 ])
 def test_a_bad_file_changes_nothing(cluster, other, image, at, tmp_path, what, words):
     bundle, key = tmp_path / "bundle.tar", tmp_path / "key"
-    at(cluster, "export", image, "--to", bundle)
-    key.write_text(at(other if what == "another key" else cluster, "signing-key"))
+    at(cluster, "image", "export", image, "--to", bundle)
+    key.write_text(at(other if what == "another key" else cluster, "signing-key", "show"))
     layer = caisson.digest_of(cluster.image(image + "second")[1])[7:]
     data = bundle.read_bytes()
     if what == "cut":
@@ -184,27 +186,27 @@ def test_a_bad_file_changes_nothing(cluster, other, image, at, tmp_path, what, w
             tar.addfile(entry)
         data = bundle.read_bytes()
     bundle.write_bytes(data)
-    assert words in at(other, "import", bundle, "--trust", key, code=2 if what == "another key" else 1)
+    assert words in at(other, "image", "import", bundle, "--trust", key, code=2 if what == "another key" else 1)
     assert contents(other, image) == {}
 
 
 def test_keys_of_other_clusters_can_be_known(cluster, other, image, at, tmp_path):
     bundle, key = tmp_path / "bundle.tar", key_file(cluster, at, tmp_path)
-    at(cluster, "export", f"{image}:1.0", "--to", bundle)
-    assert "--trust" in at(other, "import", bundle, code=2)
-    at(cluster, "import", bundle, "--into", "back")  # Signed with its own key.
+    at(cluster, "image", "export", f"{image}:1.0", "--to", bundle)
+    assert "--trust" in at(other, "image", "import", bundle, code=2)
+    at(cluster, "image", "import", bundle, "--into", "back")  # Signed with its own key.
     at(other, "signing-key", "create", "hq", "--key-file", key)
     assert "hq" in at(other, "signing-key", "list")
-    at(other, "import", bundle)
+    at(other, "image", "import", bundle)
     assert contents(other, image)["1.0"] == contents(cluster, image)["1.0"]
     at(other, "signing-key", "delete", "hq")
-    assert "--trust" in at(other, "import", bundle, code=2)
+    assert "--trust" in at(other, "image", "import", bundle, code=2)
     assert "there is no signing-key hq" in at(other, "signing-key", "delete", "hq", code=1)
 
 
 def test_with_a_known_key_a_file_without_its_list_needs_force(cluster, other, image, at, tmp_path):
     layout, key = tmp_path / "layout", key_file(cluster, at, tmp_path)
-    at(cluster, "export", f"{image}:1.0", "--to", f"{layout}/")
+    at(cluster, "image", "export", f"{image}:1.0", "--to", f"{layout}/")
     (layout / "caisson-list.json").unlink()
     at(other, "image", "import", layout, "--into", "keyless")
     at(other, "signing-key", "create", "origin", "--key-file", key)
@@ -220,20 +222,20 @@ def test_with_a_known_key_a_file_without_its_list_needs_force(cluster, other, im
 
 def test_an_export_goes_on_where_it_stopped(cluster, other, image, at, tmp_path):
     whole, part = tmp_path / "whole.tar", pathlib.Path(f"{tmp_path}/again.tar.part")
-    at(cluster, "export", image, "--to", whole)
+    at(cluster, "image", "export", image, "--to", whole)
     part.write_bytes(whole.read_bytes()[:whole.stat().st_size // 2])
     began = part.read_bytes()[:4000]
     inode = part.stat().st_ino
-    at(cluster, "export", image, "--to", tmp_path / "again.tar")
+    at(cluster, "image", "export", image, "--to", tmp_path / "again.tar")
     again = tmp_path / "again.tar"
     assert not part.exists() and again.stat().st_ino == inode and again.read_bytes()[:4000] == began
-    at(other, "import", again, "--into", "resumed", "--trust", key_file(cluster, at, tmp_path))
+    at(other, "image", "import", again, "--into", "resumed", "--trust", key_file(cluster, at, tmp_path))
     assert contents(other, f"resumed/{image}") == contents(cluster, image)
 
 
 def key_file(cluster, at, place):
     path = place / "key.pub"
-    path.write_text(at(cluster, "signing-key"))
+    path.write_text(at(cluster, "signing-key", "show"))
     return path
 
 
@@ -268,15 +270,15 @@ def test_memory_does_not_grow_with_the_image(cluster, other, image, at, tmp_path
     cluster.push_blob(1, image, layer)
     assert cluster.put_manifest(1, image, "large", json.dumps(document).encode()).status == 201
     bundle = tmp_path / "bundle.tar"
-    assert peak_memory(cluster, "export", f"{image}:large", "--to", bundle) < len(layer) / 2
-    assert peak_memory(other, "import", bundle, "--trust", key_file(cluster, at, tmp_path)) < len(layer) / 2
+    assert peak_memory(cluster, "image", "export", f"{image}:large", "--to", bundle) < len(layer) / 2
+    assert peak_memory(other, "image", "import", bundle, "--trust", key_file(cluster, at, tmp_path)) < len(layer) / 2
 
 
 def test_skopeo_reads_it_and_is_read(cluster, other, image, at, tmp_path):
     bundle, home = tmp_path / "bundle.tar", tmp_path / "home"
     home.mkdir()
     skopeo = Client("skopeo", home, cluster.admin)
-    at(cluster, "export", image, "--to", bundle)
+    at(cluster, "image", "export", image, "--to", bundle)
     source = f"oci-archive:{bundle}"
     if os.geteuid() != 0 and " 1.9." in skopeo.run("--version"):
         # This skopeo tries to give the files their owner from the archive, so do what the manual says.
@@ -284,15 +286,16 @@ def test_skopeo_reads_it_and_is_read(cluster, other, image, at, tmp_path):
         subprocess.run(["tar", "-xf", bundle, "-C", tmp_path / "unpacked"], check=True)
         source = f"oci:{tmp_path}/unpacked"
     skopeo.run("copy", "--all", "--preserve-digests", f"{source}:{image}:1.0", f"oci:{tmp_path}/theirs:1.0")
-    at(other, "import", tmp_path / "theirs", "--into", f"{image}/skopeo")
+    at(other, "image", "import", tmp_path / "theirs", "--into", f"{image}/skopeo")
     digest = contents(cluster, image)["1.0"][0]
     assert contents(other, f"{image}/skopeo")["1.0"][0] == digest
     skopeo.log_in(cluster, 2)
     archive = tmp_path / "theirs.tar"
     skopeo.run("copy", "--all", "--preserve-digests", "--src-tls-verify=false",
                f"docker://{host(cluster, 2)}/{image}:1.0", f"oci-archive:{archive}:{image}/archive:1.0")
-    assert "not signed by a cluster" in at(other, "import", archive, "--trust", key_file(cluster, at, tmp_path), code=2)
-    at(other, "import", archive)
+    assert "not signed by a cluster" in at(other, "image", "import", archive, "--trust", key_file(cluster, at,
+                                                                                                  tmp_path), code=2)
+    at(other, "image", "import", archive)
     assert contents(other, f"{image}/archive")["1.0"][0] == digest
 
 
@@ -301,7 +304,7 @@ def _real(cluster, at, tmp_path):
     """A repository with one image, 1.0, that container engines can unpack."""
     repository, layout = f"gap/real-{os.getpid()}-{next(numbers)}", ImageLayout(tmp_path / "made")
     layout.name("1.0", layout.add_image([tar_of({"file": repository.encode()})]))
-    at(cluster, "import", layout.path, "--into", repository)
+    at(cluster, "image", "import", layout.path, "--into", repository)
     return repository
 
 
@@ -315,11 +318,11 @@ def _podman():
 @pytest.mark.long
 def test_podman_reads_it_and_is_read(cluster, other, real, podman, at, tmp_path):
     bundle, theirs = tmp_path / "bundle.tar", tmp_path / "theirs.tar"
-    at(cluster, "export", f"{real}:1.0", "--to", bundle)
+    at(cluster, "image", "export", f"{real}:1.0", "--to", bundle)
     image = podman.run("pull", f"oci-archive:{bundle}:{real}:1.0").splitlines()[-1]
     podman.run("tag", image, f"localhost/{real}:1.0")
     podman.run("save", "--format", "oci-archive", "--output", theirs, f"localhost/{real}:1.0")
-    at(other, "import", theirs)
+    at(other, "image", "import", theirs)
     manifest = other.call(1, f"/v2/{real}/manifests/1.0").json()
     assert manifest["config"]["digest"] == "sha256:" + image
 
@@ -328,13 +331,13 @@ def test_podman_reads_it_and_is_read(cluster, other, real, podman, at, tmp_path)
 def test_crane_reads_it_and_is_read(cluster, other, real, at, tmp_path):
     crane, home = tool(go_tool.install, go_tool.CRANE), tmp_path / "home"
     home.mkdir()
-    at(cluster, "export", f"{real}:1.0", "--to", f"{tmp_path}/layout/")
+    at(cluster, "image", "export", f"{real}:1.0", "--to", f"{tmp_path}/layout/")
     must(crane, "auth", "login", "--username", other.admin[0], "--password-stdin", host(other, 1), home=home,
          text_in=other.admin[1])
     must(crane, "push", "--insecure", tmp_path / "layout", f"{host(other, 1)}/{real}:1.0", home=home)
     assert contents(other, real) == contents(cluster, real)
     must(crane, "pull", "--insecure", "--format", "oci", f"{host(other, 1)}/{real}:1.0", tmp_path / "theirs", home=home)
-    at(cluster, "import", tmp_path / "theirs", "--into", f"{real}/again")
+    at(cluster, "image", "import", tmp_path / "theirs", "--into", f"{real}/again")
     assert list(contents(cluster, f"{real}/again").values()) == list(contents(cluster, real).values())
 
 
@@ -344,7 +347,7 @@ def test_docker_archives_come_in_with_new_digests(other, at, tmp_path):
     layout = Layout(tmp_path / "made")
     Client("skopeo", home, None).run("copy", f"oci:{layout.path}:one",
                                      f"docker-archive:{archive}:docker.io/{repository}:1")
-    assert "Docker archive" in at(other, "import", archive)
+    assert "Docker archive" in at(other, "image", "import", archive)
     manifest = other.call(1, f"/v2/{repository}/manifests/1", headers={"Accept": caisson.MANIFEST}).json()
     config = other.call(1, f"/v2/{repository}/blobs/{manifest['config']['digest']}").json()
     assert [layer["digest"] for layer in manifest["layers"]] == config["rootfs"]["diff_ids"]
@@ -354,5 +357,5 @@ def test_wrong_names_say_what_helps(cluster, at, tmp_path):
     bundle = tmp_path / "bundle.tar"
     for name, words in (("nothing/here", "no tags"), ("nothing/**", "no repository matches"),
                         ("Nothing", "not a valid repository name"), ("a/b@sha256:1", "REPOSITORY:TAG")):
-        assert words in at(cluster, "export", name, "--to", bundle, code=1)
+        assert words in at(cluster, "image", "export", name, "--to", bundle, code=1)
     assert list(tmp_path.iterdir()) == []

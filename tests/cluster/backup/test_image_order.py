@@ -63,9 +63,9 @@ def test_the_order_survives_exports_releases_and_renamings(cluster, tmp_path):
     pipeline, tags = new_pipeline(cluster), ["1.2.0", "1.4.0", "1.1.0", "1.3.0"]
     with Retained(cluster) as place:
         place.push(*reversed(tags))
-        command.run(cluster, "export", place.web, "--to", str(tmp_path / "web.tar"))
+        command.run(cluster, "image", "export", place.web, "--to", str(tmp_path / "web.tar"))
         for name, more in ((f"{place.name}/copy", []), (f"prod/{pipeline}/web", ["--as-release"])):
-            command.run(cluster, "import", str(tmp_path / "web.tar"), "--map", f"{place.web}={name}", *more)
+            command.run(cluster, "image", "import", str(tmp_path / "web.tar"), "--map", f"{place.web}={name}", *more)
             assert order(cluster, name) == tags
         command.run(cluster, "repository", "rename", f"{place.name}/copy", f"{place.name}/moved")
         assert order(cluster, f"{place.name}/moved") == tags
@@ -79,13 +79,13 @@ def test_a_restore_keeps_the_order_and_a_tag_that_was_asked_for(fresh_cluster, t
         return command.run(cluster, *arguments, node=1)
     for tag in reversed(tags):
         cluster.push_image(1, "dev/web", tag, tag)
-    run("backup", "create", "--to", str(tmp_path / "place"))
-    run("backup", "restore", str(tmp_path / "place"), "--repository", "dev/**", "--into", "again")
+    run("backup", "create", str(tmp_path / "place"))
+    run("image", "import", "--from-backup", str(tmp_path / "place"), "--repositories", "dev/**", "--into", "again")
     assert order(cluster, "again/dev/web") == tags
     expect(cluster.call(1, f"{API}/retention/all", "PUT", {"repositories": ["**"], "keep": {"newest": 2}}), 200)
     run("retention", "run")
     assert order(cluster, "again/dev/web") == order(cluster, "dev/web") == ["b", "d"]
-    run("backup", "restore", str(tmp_path / "place"), "--repository", "dev/web:c")
+    run("image", "import", "--from-backup", str(tmp_path / "place"), "--repositories", "dev/web:c")
     run("retention", "run")
     assert order(cluster, "dev/web") == ["b", "d", "c"]
 
@@ -102,7 +102,7 @@ def test_exports_and_scanners_do_not_use_images(cluster, tmp_path):
         before = {tag: until(tag) for tag in ("exported", "scanned", "used")}
         command.run(cluster, "scanner", "create", scanner[0])
         assert scanner[0] in command.run(cluster, "scanner", "list")
-        command.run(cluster, "export", f"{place.web}:exported", "--to", str(tmp_path / "web.tar"))
+        command.run(cluster, "image", "export", f"{place.web}:exported", "--to", str(tmp_path / "web.tar"))
         for method in ("HEAD", "GET"):
             expect(cluster.call(2, f"/v2/{place.web}/manifests/scanned", method, auth=scanner), 200)
         command.run(cluster, "scanner", "delete", scanner[0])
@@ -110,4 +110,4 @@ def test_exports_and_scanners_do_not_use_images(cluster, tmp_path):
         # A node reports pulls in their order.
         wait_until(lambda: until("used") > before["used"], 120, "the log knows of the last pull")
         assert until("exported") == before["exported"] and until("scanned") == before["scanned"]
-        assert "not a scanner" in command.run(cluster, "retention", "ignore", scanner[0], "--undo", code=1)
+        assert "no scanner" in command.run(cluster, "scanner", "delete", scanner[0], code=1)

@@ -1,5 +1,5 @@
-"""`caisson import` copies another registry exactly, digest by digest, whatever kind of registry it is and whatever
-happens meanwhile."""
+"""`caisson image import` copies another registry exactly, digest by digest, whatever kind of registry it is and
+whatever happens meanwhile."""
 import concurrent.futures
 import itertools
 import json
@@ -247,7 +247,7 @@ def test_two_names_that_would_become_one(cluster, hub, into):
     said = import_json(cluster, hub.url, "--into", into, "--map", "b/*=y/*", "--map", "a=x", code=1)
     assert "--map 'a=x' matches no repository" in said, said
     assert digest(cluster, f"{into}/c/other", "1") is None
-    assert import_json(cluster, hub.url, "--into", into, "--only", "a/**", "--map", "a/*=x/*",
+    assert import_json(cluster, hub.url, "--into", into, "--repositories", "a/**", "--map", "a/*=x/*",
                        "--map", "b/*=x/*")["copied"] == 1
     assert digest(cluster, f"{into}/x/app", "1") and digest(cluster, f"{into}/c/other", "1") is None
     assert import_json(cluster, hub.url, "--into", into, "--dry-run") == {
@@ -267,7 +267,7 @@ def test_a_newer_image_here_stays(cluster, hub, into):
     assert (kept["kept"], kept["copied"]) == (1, 1), kept
     assert (kept["tags"][0]["digest"], kept["tags"][0]["source_digest"]) == (own, newer)
     assert digest(cluster, f"{into}/app", "1") == own != old
-    assert import_json(cluster, hub.url, "--into", into, "--overwrite")["copied"] == 1
+    assert import_json(cluster, hub.url, "--into", into, "--force")["copied"] == 1
     assert digest(cluster, f"{into}/app", "1") == newer
 
 
@@ -305,7 +305,8 @@ def test_an_import_that_was_ended_goes_on(cluster, hub, into):
     """Nobody sees an incomplete image, and received content is not sent again."""
     first, second = hub.push("a", "1", [b"small"]), hub.push("b", "1", [os.urandom(9 * MIB), b"small"])
     hub.mood.rate = 2 * MIB
-    with subprocess.Popen([caisson.BINARY, "import", hub.url, "--into", into], env=command.environment(cluster),
+    with subprocess.Popen([caisson.BINARY, "image", "import", hub.url, "--into", into],
+                          env=command.environment(cluster),
                           stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
         wait_until(lambda: digest(cluster, f"{into}/a", "1") and hub.sent() > MIB, 20, "a part has come")
         process.kill()
@@ -351,10 +352,11 @@ def test_a_registry_that_does_not_list_its_repositories(cluster, hub, into):
 
 # --- stages and access --------------------------------------------------------------------------------------------
 
-PIPELINE = """pipeline: {name}
+PIPELINE = """kind: pipeline
+name: {name}
 stages:
-  - {{name: dev, repos: {name}/dev/*, write: open}}
-  - {{name: prod, repos: {name}/prod/*, write: promotion-only, from: dev}}
+  - {{name: dev, repositories: {name}/dev/*, write: open}}
+  - {{name: prod, repositories: {name}/prod/*, write: promotion-only, from: dev}}
 """
 
 
@@ -375,8 +377,7 @@ def test_a_promotion_only_stage_is_filled_once(cluster, hub, tmp_path):
     assert (digest(cluster, f"{name}/prod/web", "1"), digest(cluster, f"{name}/prod/web", "2")) == (one, two)
     check_content(cluster, f"{name}/prod/web", "2")
     assert digest(cluster, f"caisson-import/{name}/prod/web", "1") is None
-    entries = [json.loads(line) for line in command.run(
-        cluster, "audit", "--action", "stage.imported", "-o", "json").splitlines()]
+    entries = json.loads(command.run(cluster, "audit", "list", "--action", "stage.imported", "-o", "json"))["entries"]
     assert [entry["actor"] for entry in entries if entry["details"]["repository"] == f"{name}/prod/web"] == ["admin"]
     listed = cluster.call(1, f"/api/v1/promotions?pipeline={name}").json()["promotions"]
     assert [(one["kind"], one["state"], one["revision"]) for one in listed] == [("import", "committed", 1)]
@@ -400,7 +401,7 @@ def harbor():
         yield made
 
 
-def test_what_people_may_do_in_harbor(cluster, harbor, tmp_path):
+def test_what_people_may_do_in_harbor(cluster, harbor, run, tmp_path):
     name = f"h{next(numbers)}"
     project = f"/api/v2.0/projects/{name}"
 
@@ -422,9 +423,14 @@ def test_what_people_may_do_in_harbor(cluster, harbor, tmp_path):
         "/api/v2.0/quotas": [{"ref": {"name": name}, "hard": {"storage": 5000000000}}],
     }
     (tmp_path / "password").write_text(harbor.password)
-    arguments = (harbor.url, "--access", "--into", "old", "--source-user", harbor.user, "--source-password-file",
-                 tmp_path / "password")
-    rows = import_json(cluster, *arguments)
+
+    def import_users(*options):
+        done = run("user", "import", "--from", harbor.url, "--into", "old", "--source-user", harbor.user, "-o", "json",
+                   "--source-password-file", tmp_path / "password", *options, env=command.environment(cluster))
+        assert done.returncode == 0, done
+        return json.loads(done.stdout)
+
+    rows = import_users("--dry-run")
     assert {(row["kind"], row["name"], *row.get("grants", ())) for row in rows} == {
         ("anonymous", "anonymous", f"pull:old/{name}/**"),
         ("user", f"{name}.anna", f"pull,add,retag,attach:old/{name}/**"),
@@ -434,7 +440,7 @@ def test_what_people_may_do_in_harbor(cluster, harbor, tmp_path):
         ("quota", f"old/{name}/**")}
     assert cluster.call(1, f"/api/v1/access/subjects/{name}.anna").status == 404, "nothing was made yet"
 
-    made = {row["name"]: row for row in import_json(cluster, *arguments, "--yes")}
+    made = {row["name"]: row for row in import_users("--yes")}
     for who, key in ((f"{name}.anna", "password"), (f"{name}-ci", "key")):
         login = (who, made[who][key])
         assert cluster.push_image(1, f"old/{name}/app", who, who, auth=login)
@@ -450,8 +456,8 @@ def test_what_people_may_do_in_harbor(cluster, harbor, tmp_path):
 def test_memory_does_not_grow_with_the_image(cluster, hub, into):
     hub.push("large", "1", [os.urandom(96 * MIB), os.urandom(64 * MIB)])
     peak = 0
-    with subprocess.Popen([caisson.BINARY, "import", hub.url, "--into", into], env=command.environment(cluster),
-                          stdout=subprocess.DEVNULL) as process:
+    with subprocess.Popen([caisson.BINARY, "image", "import", hub.url, "--into", into],
+                          env=command.environment(cluster), stdout=subprocess.DEVNULL) as process:
         while process.poll() is None:
             peak = max(peak, caisson.peak_memory(process.pid))
             time.sleep(0.02)

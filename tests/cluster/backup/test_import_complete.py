@@ -89,7 +89,7 @@ def test_a_directory_brings_attachments_that_no_tag_lists(cluster, old, into, tm
     image = old.push("app", "stable", [b"with an SBOM"])
     media_type, content = old.repository("app").manifests[image]
     sbom = old.add_manifest("app", {**json.loads(content), "subject": descriptor(content, media_type)}, None)
-    import_json(cluster, write_directory(old, tmp_path), "--into", into, "--only", "app:stable")
+    import_json(cluster, write_directory(old, tmp_path), "--into", into, "--repositories", "app:stable")
     assert [one["digest"] for one in cluster.call(1, f"/v2/{into}/app/referrers/{image}").json()["manifests"]] == [sbom]
 
 
@@ -123,9 +123,10 @@ def test_a_registry_that_cannot_list_untagged_images(cluster, old, into, tmp_pat
 
 
 def test_a_stage_is_not_filled_without_its_untagged_images(cluster, old, into, tmp_path):
-    (tmp_path / "pipeline.yaml").write_text(f"""pipeline: {into}
-stages: [{{name: dev, repos: {into}/dev/*, write: open}},
-         {{name: prod, repos: {into}/prod/*, write: promotion-only, from: dev}}]""")
+    (tmp_path / "pipeline.yaml").write_text(f"""kind: pipeline
+name: {into}
+stages: [{{name: dev, repositories: {into}/dev/*, write: open}},
+         {{name: prod, repositories: {into}/prod/*, write: promotion-only, from: dev}}]""")
     command.run(cluster, "apply", "-f", str(tmp_path / "pipeline.yaml"))
     old.push("web", None, [b"pinned"])
     index, _ = old.push_index("web", "1", {"linux/amd64": [b"1"], "linux/arm64": [b"2"]})
@@ -152,7 +153,7 @@ def test_one_image_comes_with_its_attachments(cluster, old, into, tmp_path):
     assert states(import_json(cluster, f"{old.url}/team/app:1.4", "--into", into)) == wanted
     assert old.count("catalog") == 0
     disk = write_directory(old, tmp_path)
-    assert states(import_json(cluster, disk, "--only", "team/app:1.*", "--into", f"{into}/disk")) == wanted
+    assert states(import_json(cluster, disk, "--repositories", "team/app:1.*", "--into", f"{into}/disk")) == wanted
     got = import_json(cluster, f"{old.url}/team/app@{other}", "--into", into)
     assert (states(got), states(got, "untagged", "digest")) == ({signatures[2]: "copied"}, {other: "copied"})
     assert digest(cluster, f"{into}/team/app", "2.0") is None
@@ -164,12 +165,13 @@ def test_one_image_comes_with_its_attachments(cluster, old, into, tmp_path):
     ("", ["team/*:2.*"], "matches no tag")])
 def test_what_chooses_nothing_fails(cluster, old, into, path, only, cause):
     old.push("team/app", "1")
-    said = command.run(cluster, "import", old.url + path, "--into", into, *(f"--only={one}" for one in only), code=1)
+    said = command.run(cluster, "image", "import", old.url + path, "--into", into,
+                       *(f"--repositories={one}" for one in only), code=1)
     assert cause in said
 
 
 def test_an_empty_source_fails(cluster, old, into):
-    assert "--source-user" in command.run(cluster, "import", old.url, "--into", into, code=1)
+    assert "--source-user" in command.run(cluster, "image", "import", old.url, "--into", into, code=1)
 
 
 # --- what is left out -----------------------------------------------------------------------------
@@ -201,7 +203,8 @@ def test_all_that_is_left_out_is_named_at_the_end(cluster, into):
         assert got["kept"] == 0 and not {"good", "given"} & found.keys()
         check_content(cluster, f"{into}/shop/web", "given")
 
-        done = subprocess.run([caisson.BINARY, "import", harbor.url, "--into", into], env=command.environment(cluster),
+        done = subprocess.run([caisson.BINARY, "image", "import", harbor.url, "--into", into],
+                              env=command.environment(cluster),
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=120, check=False)
         end = done.stdout.partition("B sent")[2]
         assert all(f"left out: shop/web:{tag}: " in end for tag in ("blocked", "signed", "ancient", "elsewhere")), end
@@ -227,15 +230,15 @@ def test_the_cluster_is_judged_by_what_it_stores(fresh_cluster, old):
     caisson_says("remote", "create", "old", "--upstream", old.url)
     caisson_says("virtual", "create", "all", "--member", "apps", "--member", "old", "--push", "apps")
     assert one.call(1, "/v2/old/shop/web/manifests/1").status == 200
-    assert "belongs to the remote" in caisson_says("import", old.url, "--into", "old", code=1)
-    assert "1 failed" in caisson_says("import", old.url, "--into", "all", code=1)
+    assert "belongs to the remote" in caisson_says("image", "import", old.url, "--into", "old", code=1)
+    assert "1 failed" in caisson_says("image", "import", old.url, "--into", "all", code=1)
     caisson_says("virtual", "update", "all", "--add-claim", "apps=shop/**")
-    assert "1 tag copied" in caisson_says("import", old.url, "--into", "all")
+    assert "1 tag copied" in caisson_says("image", "import", old.url, "--into", "all")
 
     # The tag and its manifest are there, and the layer is not.
     assert one.put_manifest(1, "sparse/shop/web", "1", old.repository("shop/web").manifests[image][1]).status == 201
     assert one.call(1, "/v2/sparse/shop/web/manifests/1?stored=true", "HEAD").status == 206
-    caisson_says("import", old.url, "--into", "sparse")
+    caisson_says("image", "import", old.url, "--into", "sparse")
     for name in ("apps", "sparse"):
         assert one.call(1, f"/v2/{name}/shop/web/blobs/{digest_of(b'a layer')}").body == b"a layer"
         assert one.call(1, f"/v2/{name}/shop/web/manifests/1?stored=true", "HEAD").status == 200
@@ -243,4 +246,5 @@ def test_the_cluster_is_judged_by_what_it_stores(fresh_cluster, old):
     for n in range(3):
         old.push("large", str(n), [bytes([n]) * 400_000])
     caisson_says("cache", "create", "cached/**", "--bytes", "1MB")
-    assert "is the repository a cache" in caisson_says("import", old.url, "--only", "large", "--into", "cached", code=1)
+    assert "is the repository a cache" in caisson_says("image", "import", old.url, "--repositories", "large",
+                                                       "--into", "cached", code=1)

@@ -1,4 +1,4 @@
-"""`caisson import` reads files as tools write them. test_import_tools.py has the tools themselves."""
+"""`caisson image import` reads files as tools write them. test_import_tools.py has the tools themselves."""
 import gzip
 import io
 import json
@@ -105,7 +105,7 @@ def test_a_whole_image_is_never_replaced_by_a_part(cluster, saved):
     saved.save(index)
     bring(cluster, saved.path)
     saved.lose(arm)
-    bring(cluster, saved.path, "--overwrite")
+    bring(cluster, saved.path, "--force")
     assert tags(cluster, saved.repository) == {"1": index["digest"]}
 
 
@@ -119,7 +119,7 @@ def test_files_of_two_machines_make_the_whole_image(cluster, saved, tmp_path):
     saved.path = second
     saved.lose(amd, ("config", "layers"))
     assert "--force" in bring(cluster, second, code=4)
-    assert "lacks" not in bring(cluster, second, "--overwrite")
+    assert "lacks" not in bring(cluster, second, "--force")
     assert tags(cluster, saved.repository) == {"1": index["digest"]}
 
 
@@ -130,7 +130,7 @@ def test_a_cluster_that_allows_gaps_keeps_the_digest(fresh_cluster, saved):
     saved.save(index)
     saved.lose(arm)
     for words in ("1 tag copied", "1 the same"):
-        said = command.run(cluster, "import", str(saved.path), node=1)
+        said = command.run(cluster, "image", "import", str(saved.path), node=1)
         assert "linux/arm64" in said and words in said
     assert tags(cluster, saved.repository) == {"1": index["digest"]}
 
@@ -227,7 +227,7 @@ def test_archives_may_be_compressed_or_piped(cluster, saved, tmp_path, pack, sou
     scratch.mkdir()
     data = pack(saved.archive("a/folder"))
     (tmp_path / "saved.tgz").write_bytes(data)
-    done = subprocess.run([caisson.BINARY, "import", source], input=data, cwd=tmp_path, capture_output=True,
+    done = subprocess.run([caisson.BINARY, "image", "import", source], input=data, cwd=tmp_path, capture_output=True,
                           env=command.environment(cluster) | {"TMPDIR": str(scratch)}, timeout=120, check=False)
     assert done.returncode == 0, done
     assert tags(cluster, saved.repository) == {"1": image["digest"]} and list(scratch.iterdir()) == []

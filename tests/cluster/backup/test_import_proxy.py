@@ -20,7 +20,8 @@ def test_by_the_proxy_of_the_environment_with_a_private_ca(cluster, tmp_path):
         env = {name: value for name, value in command.environment(cluster).items()
                if not name.lower().endswith("_proxy")}
         done = subprocess.run(
-            [caisson.BINARY, "import", "https://old.test", "--into", into, "--source-ca-file", tmp_path / "crt.pem"],
+            [caisson.BINARY, "image", "import", "https://old.test", "--into", into,
+             "--source-ca-file", tmp_path / "crt.pem"],
             env={**env, "all_proxy": "http://" + proxy.address}, capture_output=True, text=True, timeout=120,
             check=False)
         assert done.returncode == 0, done

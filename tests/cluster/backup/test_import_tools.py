@@ -1,4 +1,4 @@
-"""`caisson import` of the files that real tools write. test_export.py has skopeo, podman and crane."""
+"""`caisson image import` of the files that real tools write. test_export.py has skopeo, podman and crane."""
 import contextlib
 import subprocess
 

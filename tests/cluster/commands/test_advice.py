@@ -6,7 +6,7 @@ import shlex
 
 import pytest
 
-from pipelines import new_approver, new_pipeline, stages
+from pipelines import as_file, new_approver, new_pipeline, stages
 
 
 @pytest.fixture
@@ -52,7 +52,7 @@ def test_what_why_says_can_be_pasted(cluster, cli, tmp_path):
 def test_no_command_says_done_when_nothing_was(cluster, cli, tmp_path):
     name = new_pipeline(cluster)
     cluster.push_image(1, f"dev/{name}/web", "1.0", name)
-    ask = ("promote", f"dev/{name}/web:1.0", "--to", "test", "--wait", "20s", "--key")
+    ask = ("promote", f"dev/{name}/web:1.0", "--to", "test", "--wait", "20s", "--idempotency-key")
     first, again, other = (cli(*ask, name + key) for key in ("a", "a", "b"))
     assert first.returncode == again.returncode == other.returncode == 0, (first, again, other)
     note = "no new promotion was requested"
@@ -60,27 +60,25 @@ def test_no_command_says_done_when_nothing_was(cluster, cli, tmp_path):
     assert "no tag moved" in other.stdout and "no tag moved" not in first.stdout, other
 
     document = tmp_path / "pipeline.json"
-    document.write_text(json.dumps({**stages(name, []), "groups": {"managers": ["nobody-" + name]}}))
-    changed, same = (cli("pipeline", "apply", "-f", document) for _ in range(2))
+    document.write_text(json.dumps(as_file({**stages(name, []), "groups": {"managers": ["nobody-" + name]}})))
+    changed, same = (cli("apply", "-f", document) for _ in range(2))
     assert "already" not in changed.stdout and "nobody-" + name in changed.stderr, changed
     assert same.returncode == 0 and "already" in same.stdout, same
 
-    lock = ("lock", "test", "--pipeline", name, "--format", "env", "--tag")
+    lock = ("stage", "lockfile", "test", "--pipeline", name, "--format", "env", "--tag")
     assert cli(*lock, "1.0").returncode == 0
     missing, strict = cli(*lock, "stable"), cli(*lock, "stable", "--strict")
     assert missing.returncode == 0 and f"test/{name}/web has no tag stable" in missing.stderr, missing
     assert strict.returncode == 1 and strict.stdout == "", strict
-    beyond = cli("env", "prod", "--pipeline", name, "--revision", 1)
+    beyond = cli("stage", "show", "prod", "--pipeline", name, "--revision", 1)
     assert "no revision yet" in beyond.stderr, beyond
 
-    unknown = cli("freeze", "prdo", "--reason", "test")
+    unknown = cli("stage", "freeze", "prdo", "--reason", "test")
     assert unknown.returncode == 1 and 'no pipeline has a stage "prdo"' in unknown.stderr, unknown
-    assert cli("promotions", "--state", "opne").returncode == 64
-    assert cli("promotions", "--pipeline", "no-" + name).returncode == 1
-    held = cli("freeze", "prod", "--pipeline", name, "--reason", "test", "-o", "json")
+    assert cli("promotion", "list", "--state", "opne").returncode == 64
+    assert cli("promotion", "list", "--pipeline", "no-" + name).returncode == 1
+    held = cli("stage", "freeze", "prod", "--pipeline", name, "--reason", "test", "-o", "json")
     hold = json.loads(held.stdout)["id"]
-    wrong = cli("quarantine", "lift", hold)
-    assert wrong.returncode == 64 and f"caisson hold delete {hold}" in wrong.stderr, wrong
     assert cli("hold", "delete", hold).returncode == 0
 
 
@@ -92,11 +90,11 @@ def test_people_see_what_a_change_of_a_pipeline_changes(cluster, cli, tmp_path):
     path = tmp_path / "pipeline.json"
     for soak in ("1h", "1s"):
         document["stages"][2]["gates"][0]["min"] = soak
-        path.write_text(json.dumps(document))
-        done = cli("pipeline", "apply", "-f", path)
+        path.write_text(json.dumps(as_file(document)))
+        done = cli("apply", "-f", path)
     assert done.returncode == 3, done
     assert f"caisson pipeline show {name} --pending" in cli("pipeline", "list").stderr
-    shown = cli("pipeline", "change", name)
+    shown = cli("pipeline", "show", name, "--pending")
     assert shown.returncode == 0, shown
     rows = [line.split() for line in shown.stdout.splitlines()]
     place = "stages[prod].gates[soak].min:"

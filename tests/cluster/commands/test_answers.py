@@ -11,32 +11,32 @@ import pytest
 DIGEST = "sha256:" + "a" * 64
 ID = "01KAEXAMP1E0000000000000AB"
 READERS = [line.split() for line in f"""
-audit
-candidates --pipeline shop
+audit list
+candidate list --pipeline shop
 cluster status
-diff dev prod --pipeline shop
-digest {DIGEST}
 doctor
-env prod --pipeline shop
 group list
-history prod --pipeline shop
-holds
-lock prod --pipeline shop
-lock prod --pipeline shop --format kustomize
+hold list
+image show {DIGEST}
 pipeline list
+promotion list
+promotion receipt {ID}
 promotion show {ID}
-promotions
-receipt {ID}
 remote list
+repository list --usage
 retention list
 retention run --dry-run
 robot list
 rollback prod --pipeline shop --to-revision 1
-tag expire --list
+stage diff dev prod --pipeline shop
+stage history prod --pipeline shop
+stage lockfile prod --pipeline shop
+stage lockfile prod --pipeline shop --format kustomize
+stage show prod --pipeline shop
 tag history dev/web:1
+tag list --expiring
 tag list dev/web
-undelete dev/web --list
-usage
+tag list dev/web --deleted
 user list
 """.strip().splitlines()]
 
@@ -118,13 +118,13 @@ def test_a_list_is_printed_whole_or_not_at_all(ask):
 def test_a_node_without_pages_does_not_repeat_the_list(ask):
     page = {"differences": [{"tag": "1"}]}
     done = ask(lambda query: (200, page if "last" in query else {**page, "last": "x"}),
-               "diff", "dev", "prod", "--pipeline", "shop")
+               "stage", "diff", "dev", "prod", "--pipeline", "shop")
     assert done.returncode == 1 and "earlier version" in done.stderr, done
 
 
 def test_output_that_cannot_be_written_is_an_error(ask):
     with open("/dev/full", "w", encoding="utf-8") as full:
-        done = ask(lambda _: (200, {"images": []}), "lock", "prod", "--pipeline", "shop", stdout=full)
+        done = ask(lambda _: (200, {"images": []}), "stage", "lockfile", "prod", "--pipeline", "shop", stdout=full)
     assert done.returncode == 1 and "could not be written" in done.stderr, done
 
 

@@ -101,10 +101,10 @@ def test_the_manual_page_has_every_command_and_reads_well(run):
     (["cluster", "status", "-o", "xml"], "table, wide, json or yaml"),
     (["cluster", "status", "--server", "ftp://localhost"], "must be a URL"),
     (["cluster", "join", "--data-dir", "x", "--name", "y"], "--peer is required"),
-    (["user", "add", "a b"], "specify one user"),
-    (["group", "remove", ""], "name one group"),
-    (["robot", "remove", "a" * 65], "name one robot"),
-    (["explain", "alice", "pull", "dev/web?x"], "specify a user, an action and a repository"),
+    (["user", "create", "a b"], "specify one user"),
+    (["group", "delete", ""], "name one group"),
+    (["robot", "delete", "a" * 65], "name one robot"),
+    (["access", "why", "alice", "pull", "dev/web?x"], "specify a user, an action and a repository"),
     (["user", "list", "--user", "ci"], "--password-file"),
 ])
 def test_a_wrong_command_line_says_what_is_wrong(run, tmp_path, arguments, words):

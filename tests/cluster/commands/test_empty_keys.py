@@ -30,8 +30,7 @@ REFUSED = [
     ("kind: group\nname: g\n---\n---\nkind: retention\nname: r\n" + RULE + "kinds: ~\n", "line 9: kinds: ", "remove"),
     ("kind: retention\nname: r\n" + RULE + "tags:\n- pr-*\n-\n", "line 7: tags[2]: ", "remove it"),
     ("kind: retention\nname: r\nrepositories: [a]\nkeep:\n", "line 4: keep: ", "give it a value"),
-    ("retention: r\n" + RULE + "tags:\n", "line 4: tags: ", "give it a value"),
-    ("remotes:\n- name: a\n  allow: []\n- name: b\n  allow:\n", "line 5: allow: ", "give it a value"),
+    ("kind: retention\nname: r\n" + RULE + "tags:\n", "line 5: tags: ", "give it a value"),
     ("kind: remote\nname: a\nallow: []\n", "line 3: allow: ", "remove"),
     ("kind: remote\nname: a\ndeny:\n", "line 3: deny: ", "write []"),
     ('kind: directory\nname: a\nuser_filter:\n', "line 3: user_filter: ", "give it a value"),
@@ -86,21 +85,20 @@ def test_an_empty_key_is_refused_with_its_line(run, tmp_path):
 
 
 def test_every_command_that_reads_settings_refuses_it(run, tmp_path):
-    rule = "retention: r\n" + RULE + "tags:\n"
-    pipeline = PIPELINE.replace("name: shop", "pipeline: shop")
+    rule = "kind: retention\nname: r\n" + RULE + "tags:\n"
+    pipeline = "kind: pipeline\n" + PIPELINE
     for command, text, line in [
-        ("apply -f", rule, 4), ("config diff -f", rule, 4), ("config apply", rule, 4), ("retention put", rule, 4),
-        ("remote put -f", "remote: a\nallow:\n", 2), ("directory put", "directory: a\nuser_filter:\n", 2),
-        ("mirror put", "mirror: a\nremote: b\nrepositories: [c]\ntags:\n", 4),
-        ("policy lint", pipeline, 14), ("policy test", pipeline, 14), ("policy apply", pipeline, 14),
+        ("apply -f", rule, 5), ("config diff -f", rule, 5), ("apply -f", "kind: remote\nname: a\nallow:\n", 3),
+        ("apply -f", "kind: mirror\nname: a\nremote: b\nrepositories: [c]\ntags:\n", 5),
+        ("apply -f", pipeline, 15), ("pipeline create -f", pipeline, 15), ("pipeline update -f", pipeline, 15),
     ]:
         message = refusal(run, tmp_path / "a.yaml", text, *command.split())
         assert f"line {line}: " in message and "must not be empty" in message, (command, message)
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("released", ["level-7", "previous"], indirect=True)
-def test_exports_of_all_versions_are_accepted(fresh_cluster, released, tmp_path):
+@pytest.mark.parametrize("released", ["previous"], indirect=True)
+def test_exports_of_both_versions_are_accepted(fresh_cluster, released, tmp_path):
     with binary(released):
         cluster = fresh_cluster(nodes=1, extra="remote_networks: [127.0.0.1]\n")
     wait_announced(cluster)
@@ -112,6 +110,5 @@ def test_exports_of_all_versions_are_accepted(fresh_cluster, released, tmp_path)
 
     call(caisson.BINARY, "apply", "-f", "-", text=SETTINGS)
     for i, program in enumerate((released, caisson.BINARY)):
-        for form, words in (("new", ["--to"]), ("old", [])):
-            call(program, "config", "export", *words, tmp_path / f"{form}-{i}")
-            call(caisson.BINARY, "config", "diff", "-f", tmp_path / f"{form}-{i}")
+        call(program, "config", "export", "--to", tmp_path / str(i))
+        call(caisson.BINARY, "config", "diff", "-f", tmp_path / str(i))

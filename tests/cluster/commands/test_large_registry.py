@@ -91,7 +91,7 @@ class Registry:
         return rows
 
     def stable(self):
-        lock = json.loads(self.run("lock", "prod", *SHOP, "--tag", "stable"))
+        lock = json.loads(self.run("stage", "lockfile", "prod", *SHOP, "--tag", "stable"))
         return {image["repository"]: image["digest"] for image in lock["images"]}
 
 
@@ -108,43 +108,43 @@ def large(binary):
 
 
 def test_stages(large):
-    assert len(large.rows("env", "prod", *SHOP)) == TAGS + SERVICES + 1
-    then = json.loads(large.run("env", "prod", *SHOP, "--revision", PROMOTIONS, "-o", "json"))["repositories"]
+    assert len(large.rows("stage", "show", "prod", *SHOP)) == TAGS + SERVICES + 1
+    then = json.loads(large.run("stage", "show", "prod", *SHOP, "--revision", PROMOTIONS, "-o", "json"))["repositories"]
     assert [(one["name"], len(one["tags"])) for one in then] == [("prod/big", TAGS)]
     for stages in (("dev", "prod"), ("prod", "dev")):
-        assert len(large.rows("diff", *stages, *SHOP)) == TAGS + IMAGES + 3 * SERVICES
+        assert len(large.rows("stage", "diff", *stages, *SHOP)) == TAGS + IMAGES + 3 * SERVICES
     for order in ("newest", "name", "version"):
         assert len(large.rows("tag", "list", "prod/big", "--order", order)) == TAGS
-    assert len(large.rows("usage", "prod/**")) == 1 + SERVICES + 1
+    assert len(large.rows("repository", "list", "prod/**", "--usage")) == 1 + SERVICES + 1
     assert len(large.stable()) == SERVICES
-    residence = json.loads(large.run("digest", digest_of(manifest(IMAGES - 1)), "-o", "json"))["residence"]
+    residence = json.loads(large.run("image", "show", digest_of(manifest(IMAGES - 1)), "-o", "json"))["residence"]
     assert len(residence) == 1 + PROMOTIONS // IMAGES * TAGS_EACH
 
 
 def test_promotions(large):
-    assert len(large.rows("promotions")) == PROMOTIONS + 4
-    assert len(json.loads(large.run("candidates", *SHOP, "-o", "json"))["candidates"]) == IMAGES + 4
-    assert len(large.rows("history", "prod", *SHOP)) == 50
-    rows = large.rows("history", "prod", *SHOP, "-n", PROMOTIONS - 9, "--before", PROMOTIONS + 1)
+    assert len(large.rows("promotion", "list")) == PROMOTIONS + 4
+    assert len(json.loads(large.run("candidate", "list", *SHOP, "-o", "json"))["candidates"]) == IMAGES + 4
+    assert len(large.rows("stage", "history", "prod", *SHOP)) == 50
+    rows = large.rows("stage", "history", "prod", *SHOP, "-n", PROMOTIONS - 9, "--before", PROMOTIONS + 1)
     assert [int(row.split()[0]) for row in rows] == list(range(PROMOTIONS, 9, -1))
 
 
 def test_people_and_the_audit_trail(large):
     assert len(json.loads(large.run("user", "list", "-o", "json"))["users"]) == USERS + 1
-    assert large.run("audit", "-o", "json").count('"action":"group.') == GROUP_CHANGES
-    assert len(large.rows("audit", "--action", "promotion.committed")) == PROMOTIONS + 4
-    assert len(large.rows("audit", "--object", "user7")) == 1
+    assert large.run("audit", "list", "-o", "json").count('"action": "group.') == GROUP_CHANGES
+    assert len(large.rows("audit", "list", "--action", "promotion.committed")) == PROMOTIONS + 4
+    assert len(large.rows("audit", "list", "--object", "user7")) == 1
 
 
 def test_settings_backups_and_exports(large, tmp_path):
-    large.run("config", "export", tmp_path / "settings")
+    large.run("config", "export", "--to", tmp_path / "settings")
     assert "already match" in large.run("config", "diff", "-f", tmp_path / "settings")
-    assert "already match" in large.run("config", "apply", "-f", tmp_path / "settings", "--prune")
+    assert "already match" in large.run("apply", "-f", tmp_path / "settings", "--prune")
     assert "Healthy" in large.run("doctor")
-    assert "Would remove" in large.run("gc", "--dry-run")
-    large.run("backup", "create", "--to", tmp_path / "backup")
+    assert "Would remove" in large.run("gc", "run", "--dry-run")
+    large.run("backup", "create", tmp_path / "backup")
     large.run("backup", "verify", tmp_path / "backup")
-    large.run("export", "prod/big", "--to", f"{tmp_path}/images/")
+    large.run("image", "export", "prod/big", "--to", f"{tmp_path}/images/")
     assert len(json.loads((tmp_path / "images" / "index.json").read_text())["manifests"]) == TAGS
 
 
@@ -155,10 +155,10 @@ def test_tags_that_expire_and_return(large):
         query = "&".join(f"tag=b{n}" for n in range(first, first + 100))
         expect(large.cluster.put_manifest(1, "ci/web", f"{digest_of(image)}?{query}", image), 201)
     each(lambda n: large.send("tag-ends", {"repository": "ci/web", "tag": f"b{n}", "in": "9d"}), range(LOOSE))
-    assert len(large.rows("tag", "expire", "--list")) == LOOSE
+    assert len(large.rows("tag", "list", "--expiring")) == LOOSE
     each(lambda n: expect(large.cluster.call(1, f"/v2/ci/web/manifests/b{n}", "DELETE"), 202), range(LOOSE))
-    assert len(large.rows("undelete", "ci/web", "--list")) == LOOSE
-    large.run("undelete", "ci/web")
+    assert len(large.rows("tag", "list", "ci/web", "--deleted")) == LOOSE
+    large.run("tag", "restore", "ci/web")
     assert len(large.rows("tag", "list", "ci/web")) == LOOSE
 
 
@@ -185,16 +185,17 @@ def test_pages_of_two_items_make_the_whole_list(large):
 def test_rollback(large):
     good, bad = digest_of(manifest("good")), digest_of(manifest("bad"))
     back = ("rollback", "prod", *SHOP, "--to-revision", large.good, "--wait", "60s")
-    large.run(*back, "--image", "prod/s7")
+    large.run(*back, "--repository", "prod/s7")
     assert large.stable() == {f"prod/s{n}": good if n == 7 else bad for n in range(SERVICES)}
-    assert large.run(*back, "--key", "incident").count("rollback of prod") == 2
+    assert large.run(*back, "--idempotency-key", "incident").count("rollback of prod") == 2
     assert set(large.stable().values()) == {good}
     assert f"{TAGS - TAGS_EACH + SERVICES} tags are newer" in large.run("rollback", "prod", *SHOP, "--to-revision", 1)
 
 
 def test_retention(large, tmp_path):
-    (tmp_path / "rule").write_text("retention: old\nrepositories: prod/big\nstages: [prod]\nkeep: {newest: 1}\n")
-    large.run("retention", "put", tmp_path / "rule")
+    (tmp_path / "rule").write_text(
+        "kind: retention\nname: old\nrepositories: prod/big\nstages: [prod]\nkeep: {newest: 1}\n")
+    large.run("apply", "-f", tmp_path / "rule")
     shown = large.run("retention", "run", "--dry-run").splitlines()
     more = int(shown[-2].split()[2]) if IS_FULL else 0
     assert int(shown[-1].split()[2]) == sum("prod/big" in row for row in shown) + more > 1000

@@ -84,7 +84,7 @@ def test_only_repositories_that_the_caller_can_see_are_counted(node):
 def test_a_harmless_setting_gets_a_warning(node, tmp_path):
     expect(call(node, "PUT", "virtuals/all", {"members": ["prod"]}), 200)
     (tmp_path / "password").write_text(PASSWORD)
-    err = run(node, "user", "add", "bob", "--new-password-file", tmp_path / "password", "--grant", "pull:all/**",
+    err = run(node, "user", "create", "bob", "--new-password-file", tmp_path / "password", "--grant", "pull:all/**",
               "--grant", "pull:prod/")[1]
     assert "warning: all/** matches no repository" in err and "did you mean prod/**?" in err
     assert len(call(node, "GET", "users/bob").json()["bindings"]) == 2

@@ -211,7 +211,7 @@ def test_only_unset_lifts_a_restriction(node, noun, kind, name, option, key, ent
     assert stored(node, kind, name) == before
     run(node, advice.removeprefix("caisson "), "--yes")
     assert stored(node, kind, name).get(key) != before[key]
-    assert "already match" in apply(node, json.dumps({kind: [stored(node, kind, name)]}), "config diff")
+    assert "already match" in apply(node, run(node, f"{noun} show {name} -o yaml"), "config diff")
 
 
 def test_each_member_keeps_its_last_claim(node):

@@ -56,13 +56,13 @@ def test_a_password_that_cannot_be_read_names_the_cause(ask, tmp_path, name, con
 def planned(ask, folder, *more):
     """Returns the groups that the folder would add, and the result. Nothing is applied."""
     result = ask("config", "diff", "-f", folder, *more)
-    return sorted(line.split()[2] for line in result.stdout.splitlines() if line.startswith("+ groups")), result
+    return sorted(line.split()[2] for line in result.stdout.splitlines() if line.startswith("+ group ")), result
 
 
 def write_groups(folder, files, encoding="utf-8"):
     for path, name in files.items():
         (folder / path).parent.mkdir(parents=True, exist_ok=True)
-        (folder / path).write_text(f"groups:\n- name: saved-{name}\n", encoding=encoding)
+        (folder / path).write_text(f"kind: group\nname: saved-{name}\n", encoding=encoding)
 
 
 def test_a_folder_of_settings_is_read_whole_and_the_rest_is_named(ask, tmp_path):
@@ -75,9 +75,8 @@ def test_a_folder_of_settings_is_read_whole_and_the_rest_is_named(ask, tmp_path)
     (folder / "again.yaml").symlink_to("wide.yaml")
     (folder / "teams/loop").symlink_to("../..")
     (folder / "submodule").mkdir()
-    (folder / "two.yaml").write_text("---\ngroups: [{name: saved-d}]\n---\n---\ngroups: [{name: saved-e}]\n")
-    (folder / "comments.yaml").write_text("# groups: []\n")
-    (folder / "no-entries.yaml").write_text("groups:\n# - name: saved-no\n")
+    (folder / "two.yaml").write_text("---\n{kind: group, name: saved-d}\n---\n---\n{kind: group, name: saved-e}\n")
+    (folder / "comments.yaml").write_text("# kind: group\n")
     groups, result = planned(ask, folder)
     assert groups == [f"saved-{name}" for name in "abcde"], result.stderr
     named = sorted(line.split()[1].removeprefix(f"{folder}/") for line in result.stderr.splitlines())
@@ -92,11 +91,11 @@ def test_files_of_other_programs_below_the_settings_do_no_harm(ask, tmp_path):
     (folder / "result").symlink_to("not-built")
     groups, result = planned(ask, folder)
     assert groups == ["saved-a", "saved-b"] and result.stderr.count("is skipped") == 3, result.stderr
-    for mistake in ("groups: [\n", "gruops: []\n"):
+    for mistake in ("kind: group\nmembers: [\n", "kind: gruop\n"):
         (folder / "chart/b.yaml").write_text(mistake)
-        assert planned(ask, folder, "--only", "groups")[1].returncode == 64
+        assert planned(ask, folder, "--kind", "group")[1].returncode == 64
     # A link decides what password_file is relative to.
-    (folder / "chart/b.yaml").write_text("directories: [{name: saved, password_file: absent}]\n")
+    (folder / "chart/b.yaml").write_text("{kind: directory, name: saved, password_file: absent}\n")
     (folder / "linked.yaml").symlink_to("chart/b.yaml")
     assert f"{folder}/absent" in planned(ask, folder)[1].stderr
 
@@ -104,14 +103,14 @@ def test_files_of_other_programs_below_the_settings_do_no_harm(ask, tmp_path):
 def test_settings_that_cannot_be_read_stop_the_command(ask, tmp_path):
     folder = tmp_path / "settings"
     write_groups(folder, {"a.yaml": "a"})
-    _, result = planned(ask, folder, "--only", "groups", "--only", "qoutas")
-    assert result.returncode == 64 and "qoutas" in result.stderr
-    (folder / "b.yaml").write_text("Groups: [{name: saved-b}]\n")
-    _, result = planned(ask, folder, "--only", "groups", "--prune")
-    assert result.returncode == 64 and "b.yaml: there is no kind of settings 'Groups'" in result.stderr
-    (folder / "b.yaml").write_text("pipeline: shop\ngroups: [{name: saved-b}]\n")
-    _, result = planned(ask, folder, "--only", "groups", "--prune")
-    assert result.returncode == 64 and "'groups' is inside a pipeline" in result.stderr
+    _, result = planned(ask, folder, "--kind", "group", "--kind", "qouta")
+    assert result.returncode == 64 and "qouta" in result.stderr
+    (folder / "b.yaml").write_text("{kind: Group, name: saved-b}\n")
+    _, result = planned(ask, folder, "--kind", "group", "--prune")
+    assert result.returncode == 64 and "b.yaml: " in result.stderr and "Group" in result.stderr
+    (folder / "b.yaml").write_text("kind: pipeline\nname: shop\nkind: group\nname: saved-b\n")
+    _, result = planned(ask, folder, "--kind", "group", "--prune")
+    assert result.returncode == 64 and "b.yaml, line 3" in result.stderr
     (folder / "teams").symlink_to("not-mounted")
     _, result = planned(ask, folder, "--prune")
     assert result.returncode == 64 and "teams: No such file" in result.stderr

@@ -53,7 +53,7 @@ def filled(nodes):
 
 
 def export(cluster, folder):
-    command.run(cluster, "config", "export", str(folder))
+    command.run(cluster, "config", "export", "--to", str(folder))
     return folder
 
 
@@ -62,7 +62,7 @@ def listed(cluster, kind):
 
 
 def write(folder, kind, entries):
-    (folder / f"{kind}.json").write_text(json.dumps({kind: entries}))
+    (folder / f"{kind}.yaml").write_text("\n---\n".join(json.dumps({"kind": kind, **entry}) for entry in entries))
 
 
 def diff(cluster, folder, *more, code=1):
@@ -75,8 +75,8 @@ def diff(cluster, folder, *more, code=1):
 def test_what_was_exported_is_no_difference(filled, tmp_path):
     folder = export(filled, tmp_path / "settings")
     assert diff(filled, folder, "--prune", code=0) == []
-    assert "already match the files" in command.run(filled, "config", "apply", "-f", str(folder), "--prune")
-    assert "  - name: web\n" in (folder / "groups.yaml").read_text()
+    assert "already match the files" in command.run(filled, "apply", "-f", str(folder), "--prune")
+    assert "\nname: web\n" in (folder / "group.yaml").read_text()
     assert {"repositories": "scratch/**", "kept": "90061s"} in listed(filled, "untagged")
     texts = "".join(path.read_text() for path in folder.iterdir())
     assert "ann's password" not in texts and "hash" not in texts
@@ -87,10 +87,10 @@ def test_times_for_the_history(filled, tmp_path):
     assert "whole cluster" in command.run(filled, "gc", "update", "--audit", "90d", "--repositories", "a", code=64)
     command.run(filled, "gc", "update", "--tag-history", "90d")
     assert "audit trail: 400d\nhistory of tags: 90d\nended promotions: forever" in command.run(filled, "gc", "show")
-    write(tmp_path, "history", [{"audit": "9600h"}])
-    command.run(filled, "config", "apply", "-f", str(tmp_path))
+    write(tmp_path, "gc", [{"audit": "9600h"}])
+    command.run(filled, "apply", "-f", str(tmp_path))
     assert listed(filled, "history") == [{"audit": "400d", "tag_history": "forever", "promotions": "forever"}]
-    assert "setting.removed" in command.run(filled, "audit", "--object", "history tag_history")
+    assert "setting.removed" in command.run(filled, "audit", "list", "--object", "history tag_history")
 
 
 def test_drift_shows_and_goes_away(filled, tmp_path):
@@ -102,8 +102,8 @@ def test_drift_shows_and_goes_away(filled, tmp_path):
         ("users", "ann", "change"), ("quotas", "dev/**", "change")}
     quota = next(change for change in changes if change["kind"] == "quotas")
     assert (quota["before"], quota["after"]) == ({"max_bytes": 1 << 41}, {"max_bytes": 1 << 40})
-    said = command.run(filled, "config", "apply", "-f", str(folder))
-    assert "~ users ann" in said and "2 changes made." in said
+    said = command.run(filled, "apply", "-f", str(folder))
+    assert "~ user ann" in said and "2 changes made." in said
     assert diff(filled, folder, code=0) == []
     assert b"by/hand" not in filled.call(3, "/api/v1/users/ann").body
     # The password stayed.
@@ -111,10 +111,10 @@ def test_drift_shows_and_goes_away(filled, tmp_path):
 
 
 def test_new_things_that_need_each_other_come_at_once(filled, tmp_path):
-    write(tmp_path, "groups", [{"name": "a-outer", "members": ["group:z-inner"]},
-                               {"name": "z-inner", "members": ["bob"]}])
-    write(tmp_path, "users", [{"name": "bob"}])
-    command.run(filled, "config", "apply", "-f", str(tmp_path))
+    write(tmp_path, "group", [{"name": "a-outer", "members": ["group:z-inner"]},
+                              {"name": "z-inner", "members": ["bob"]}])
+    write(tmp_path, "user", [{"name": "bob"}])
+    command.run(filled, "apply", "-f", str(tmp_path))
     assert filled.call(2, "/api/v1/groups/a-outer").json()["members"] == ["group:z-inner"]
     entries = filled.call(1, "/api/v1/audit/entries?n=1000").json()["entries"]
     added = [entry for entry in entries if entry.get("object") in ("bob", "a-outer", "z-inner")]
@@ -122,31 +122,30 @@ def test_new_things_that_need_each_other_come_at_once(filled, tmp_path):
 
 
 def test_all_or_nothing(filled, tmp_path):
-    write(tmp_path, "users", [{"name": "carl"}])
-    write(tmp_path, "groups", [{"name": "late", "members": ["carl", "nobody-at-all"]}])
-    said = command.run(filled, "config", "apply", "-f", str(tmp_path), code=1)
+    write(tmp_path, "user", [{"name": "carl"}])
+    write(tmp_path, "group", [{"name": "late", "members": ["carl", "nobody-at-all"]}])
+    said = command.run(filled, "apply", "-f", str(tmp_path), code=64)
     assert "the group late" in said and "nobody-at-all" in said
     assert filled.call(2, "/api/v1/users/carl").status == 404
 
 
 def test_prune_removes_what_its_kind_lacks(filled, tmp_path):
     put(filled, "quotas", {"repositories": "old/**", "max_tags": 5})
-    write(tmp_path, "quotas", [{"repositories": "dev/**", "max_bytes": 1 << 40}])
+    write(tmp_path, "quota", [{"name": "dev/**", "max_bytes": 1 << 40}])
     assert diff(filled, tmp_path, code=0) == []
-    command.run(filled, "config", "apply", "-f", str(tmp_path), "--prune")
+    command.run(filled, "apply", "-f", str(tmp_path), "--prune")
     globs = [quota["repositories"] for quota in filled.call(3, "/api/v1/quotas").json()["quotas"]]
     assert globs == ["cache/**", "dev/**"]  # The size of a cache is a setting of the cache.
     assert filled.call(3, "/api/v1/users/ann").status == 200
-    write(tmp_path, "users", [{"name": "ann"}])
-    assert "would delete your own user" in command.run(filled, "config", "apply", "-f", str(tmp_path), "--prune",
-                                                       code=4)
+    write(tmp_path, "user", [{"name": "ann"}])
+    assert "would delete your own user" in command.run(filled, "apply", "-f", str(tmp_path), "--prune", code=4)
 
 
 def test_a_removed_remote_is_gone_whole(filled, tmp_path):
     put(filled, "remotes/short", {"upstream": "http://127.0.0.1:9", "serves": []})
     remotes = [remote for remote in listed(filled, "remotes") if remote["name"] != "short"]
-    write(tmp_path, "remotes", remotes)
-    command.run(filled, "config", "apply", "-f", str(tmp_path), "--prune")
+    write(tmp_path, "remote", remotes)
+    command.run(filled, "apply", "-f", str(tmp_path), "--prune")
     assert filled.call(2, "/api/v1/remotes/short").status == 404
     put(filled, "remotes/short", {"upstream": "http://127.0.0.1:9", "serves": []})  # This name is free.
     expect(filled.call(1, "/api/v1/remotes/short", "DELETE"), 204)

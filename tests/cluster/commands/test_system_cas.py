@@ -15,7 +15,7 @@ def test_the_command_line_reads_the_variables_of_openssl(binary, run, tmp_path):
         (tmp_path / "cas").mkdir()
         shutil.copy(tmp_path / "certificate.pem", tmp_path / "cas")
         subprocess.run(["openssl", "rehash", tmp_path / "cas"], check=True)
-        source = ("import", url, "--into", "copy", "--server", url, "--ca-file", tmp_path / "certificate.pem")
+        source = ("image", "import", url, "--into", "copy", "--server", url, "--ca-file", tmp_path / "certificate.pem")
         for words, code, said in ((("repo", "list", "--server", url), 0, ""), (source, 1, "shows no repository")):
             done = run(*words, env=plain)
             assert done.returncode != 0 and "certificate" in done.stderr, done

@@ -139,10 +139,9 @@ def test_options_files_and_dry_runs_warn_alike(node, case):
     apply(node, case.before)
 
 
-def test_released_spellings_and_side_effects_warn_too(node, tmp_path):
-    (tmp_path / "rule.json").write_text(json.dumps({"name": "z", "repositories": ["z/**"], "keep": {"within": "6m"}}))
+def test_side_effects_warn_too(node, tmp_path):
     run(node, "robot", "create", "turner", "--person", "ann")
-    for line in ("robot rotate turner --for 6m", f"retention put {tmp_path}/rule.json",
+    for line in ("robot rotate turner --for 6m", "retention create z --repositories z/** --keep-within 6m",
                  f"scanner create lens --tool trivy --database db/trivy:2 --worker-file {tmp_path}/worker "
                  "--person ann --for 6m"):
         for how in (["--dry-run"], []):

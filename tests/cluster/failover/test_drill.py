@@ -46,12 +46,12 @@ def processes_of(directory):
 
 @pytest.fixture
 def local(run, tmp_path):
-    """local(*arguments): `drill --local` with its own directory for temporary files, which must be empty
+    """local(*arguments): `drill run --local` with its own directory for temporary files, which must be empty
     afterwards."""
     def call(*arguments, hold="1200ms"):
         scratch = tmp_path / "scratch"
         scratch.mkdir(exist_ok=True)
-        done = run("drill", "--local", "--hold", hold, "--calm", "300ms", *arguments, timeout=600,
+        done = run("drill", "run", "--local", "--hold", hold, "--calm", "300ms", *arguments, timeout=600,
                    env=dict(os.environ, TMPDIR=str(scratch)))
         assert list(scratch.iterdir()) == [], done.stderr
         assert not processes_of(scratch), "processes are left"
@@ -188,7 +188,7 @@ def test_a_leader_that_was_only_paused_was_not_killed(run, cluster, login, tmp_p
 
 @pytest.mark.long
 def test_a_limit_that_nothing_can_meet_is_missed(run, login):
-    done = run("drill", *QUICK, "--max-write-gap", "1ms", "--no-record", *login)
+    done = run("drill", "run", *QUICK, "--max-write-gap", "1ms", "--no-record", *login)
     assert done.returncode == 2, done.stdout + done.stderr
     assert "NOT PASSED" in done.stdout and "the limit is 1 ms" in done.stdout
 
@@ -273,7 +273,7 @@ def test_what_a_node_does_not_give_at_the_end_is_no_pass(run, login, cluster, lo
     """The node's catalog has it, but no node has the bytes: that is a 503, not a 404."""
     with Front(cluster, lost) as front:
         let_node_1_lead(cluster)
-        done = run("drill", *QUICK, "--no-record", "--server", f"http://{front.address}", *login[2:])
+        done = run("drill", "run", *QUICK, "--no-record", "--server", f"http://{front.address}", *login[2:])
         front.shutdown()
     assert done.returncode == code and why in done.stdout, done.stdout + done.stderr
 
@@ -284,21 +284,22 @@ def test_what_a_node_does_not_give_at_the_end_is_no_pass(run, login, cluster, lo
     ("damaged", 6, "a layer cannot be pulled through node-1 (wrong bytes)")])
 def test_a_node_that_fails_layers_is_no_pass(run, login, cluster, layers, code, why):
     with Front(cluster, "nothing", layers) as front:
-        done = run("drill", *QUICK, "--no-record", "--server", f"http://{front.address}", *login[2:], timeout=300)
+        done = run("drill", "run", *QUICK, "--no-record", "--server", f"http://{front.address}", *login[2:],
+                   timeout=300)
         front.shutdown()
     assert done.returncode == code and why in done.stderr, done.stdout + done.stderr
 
 
 def test_what_cannot_be_done_says_why(run, login, cluster):
-    done = run("drill", "kill-leader", *login)
+    done = run("drill", "run", "kill-leader", *login)
     assert done.returncode == 1 and "--hook" in done.stderr
-    done = run("drill", "partition", "--cluster-dir", cluster.dir, *login)
+    done = run("drill", "run", "partition", "--cluster-dir", cluster.dir, *login)
     assert done.returncode == 1 and "--local" in done.stderr
-    done = run("drill", "hang-disk", "--cluster-dir", cluster.dir, *login)
+    done = run("drill", "run", "hang-disk", "--cluster-dir", cluster.dir, *login)
     assert done.returncode == 1 and "--local as root" in done.stderr
-    assert run("drill", "earthquake").returncode == 64
-    assert run("drill", "--hold", "soon").returncode == 64
-    assert run("drill", "--local", "--hook", "x").returncode == 64
+    assert run("drill", "run", "earthquake").returncode == 64
+    assert run("drill", "run", "--hold", "soon").returncode == 64
+    assert run("drill", "run", "--local", "--hook", "x").returncode == 64
 
 
 @pytest.mark.long
@@ -306,7 +307,7 @@ def test_what_cannot_be_done_says_why(run, login, cluster):
 def test_a_drill_that_is_interrupted_mends_what_it_broke(cluster, binary, login, how):
     """Ctrl-C, a closed terminal, and `2>&1
      head`."""
-    with subprocess.Popen([binary, "drill", "pause", "--cluster-dir", cluster.dir, "--hold",
+    with subprocess.Popen([binary, "drill", "run", "pause", "--cluster-dir", cluster.dir, "--hold",
                            "1s" if how == "nobody reads" else "5m", *login], text=True,
                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as drill:
         assert any("pause node-" in line for line in drill.stdout), "it ended early"
@@ -329,7 +330,7 @@ def test_a_node_that_cannot_be_mended_is_told_of(binary, login, tmp_path, refusa
     hook.write_text(f"#!/bin/sh\necho $1 >>{log}\n"
                     f"[ $1 = pause ] || [ $(wc -l <{log}) -gt {1 + refusals} ] || exit 3\n")
     hook.chmod(hook.stat().st_mode | stat.S_IXUSR)
-    with subprocess.Popen([binary, "drill", "pause", "--hook", hook, "--hold", "5m", *login],
+    with subprocess.Popen([binary, "drill", "run", "pause", "--hook", hook, "--hold", "5m", *login],
                           text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT) as drill:
         assert any("pause node-" in line for line in drill.stdout), "it ended early"
         drill.send_signal(signal.SIGINT)
@@ -346,7 +347,7 @@ def test_the_script_finds_a_node_that_a_drill_started(run, login, cluster, tmp_p
     """However the directory was written on the command line."""
     link = tmp_path / "link"
     link.symlink_to(cluster.dir)
-    done = run("drill", "kill-leader", *QUICK, "--cluster-dir", f"{link}/", "--no-record", *login,
+    done = run("drill", "run", "kill-leader", *QUICK, "--cluster-dir", f"{link}/", "--no-record", *login,
                timeout=300)
     assert done.returncode == 0, done.stdout + done.stderr
     for node in (1, 2, 3):
@@ -365,13 +366,13 @@ echo "$1 $2 $CAISSON_DRILL_ACTION $CAISSON_DRILL_MEMBER" >>{log}
 exec {script} "$1" "${{2#node-}}" --dir {cluster.dir}
 ''')
     hook.chmod(hook.stat().st_mode | stat.S_IXUSR)
-    done = run("drill", "kill-leader", *QUICK, "--hook", hook, "--no-record", *login, timeout=300)
+    done = run("drill", "run", "kill-leader", *QUICK, "--hook", hook, "--no-record", *login, timeout=300)
     assert done.returncode == 0, done.stdout + done.stderr
     lines = [line.split() for line in log.read_text().splitlines()]
     assert [line[0] for line in lines] == ["kill", "start"]
     assert lines[0][1] == lines[1][1] and lines[0][2:] == lines[0][:2]
     hook.write_text("#!/bin/sh\nexit 3\n")
-    done = run("drill", "pause", *QUICK, "--hook", hook, "--no-record", *login, timeout=300)
+    done = run("drill", "run", "pause", *QUICK, "--hook", hook, "--no-record", *login, timeout=300)
     assert done.returncode == 1 and "exit code 3" in done.stderr, done.stderr
 
 
@@ -381,7 +382,7 @@ def test_a_drill_that_ends_badly_is_a_result(run, login, cluster, tmp_path):
     hook, out = tmp_path / "hook", tmp_path / "out"
     hook.write_text("#!/bin/sh\n[ $1 = pause ] || exit 3\n")
     hook.chmod(hook.stat().st_mode | stat.S_IXUSR)
-    done = run("drill", "pause", *QUICK, "--hook", hook, "--report", out, *login, timeout=300)
+    done = run("drill", "run", "pause", *QUICK, "--hook", hook, "--report", out, *login, timeout=300)
     assert done.returncode == 1 and "exit code 3" in done.stderr, done
     report = json.loads((out / "report.json").read_text())
     assert not report["passed"] and "exit code 3" in report["why"][0], report
@@ -391,7 +392,7 @@ def test_a_drill_that_ends_badly_is_a_result(run, login, cluster, tmp_path):
 
 @pytest.mark.slow
 def test_the_canary_leaves_nothing(run, login, cluster):
-    done = run("drill", *QUICK, "--repository", "canary/clean", "--no-record", *login)
+    done = run("drill", "run", *QUICK, "--repository", "canary/clean", "--no-record", *login)
     assert done.returncode == 0, done.stdout + done.stderr
     assert cluster.call(2, "/v2/canary/clean/tags/list").json()["tags"] in ([], None)
     assert "could not be deleted" not in done.stderr
@@ -505,8 +506,8 @@ def test_a_gate_asks_for_a_fresh_drill(run, login, cluster):
     cluster.push_image(1, "drill-dev/web", "1.0", "drill")
     blocked = promote(cluster, 2)
     assert blocked.status == 412 and "DRILL_MISSING" in blocked.body.decode(), blocked
-    assert "caisson drill handover" in blocked.body.decode()
-    done = run("drill", "handover", "pause", *QUICK, "--cluster-dir", cluster.dir, *login,
+    assert "caisson drill run handover" in blocked.body.decode()
+    done = run("drill", "run", "handover", "pause", *QUICK, "--cluster-dir", cluster.dir, *login,
                timeout=300)
     assert done.returncode == 0, done.stdout + done.stderr
     kept = cluster.call(3, "/api/v1/drills").json()["drills"]
@@ -522,8 +523,8 @@ def test_a_gate_asks_for_a_fresh_drill(run, login, cluster):
     answer = promote(cluster, 3)
     assert answer.status == 200, answer
     for arguments, wanted in ((("list",), kept[0]["id"]), (("show", "latest"), "valid"),
-                              (("report", kept[0]["id"]), "PASSED"),
-                              (("report", "latest", "--format", "html"), "<svg")):
+                              (("show", kept[0]["id"]), "PASSED"),
+                              (("show", "latest", "-o", "html"), "<svg")):
         done = run("drill", *arguments, *login)
         assert done.returncode == 0 and wanted in done.stdout, done
     # One of an earlier version stays readable, but opens no gate.

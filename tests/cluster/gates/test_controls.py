@@ -33,9 +33,9 @@ def test_a_check_that_is_reported_at_one_node_opens_the_gate_at_another(cluster,
     digest = digest_at(cluster, f"dev/{name}/web", "1.0")
     waiting = ask(cluster, 2, name, "test", "prod", "1.0", wait=0)
     missing = gate(waiting, "STATUS_MISSING")
-    assert "status-check" in missing["fix"], missing
+    assert "caisson check create" in missing["fix"], missing
 
-    done = run("status-check", digest, "--context", "e2e", "--state", "failure",
+    done = run("check", "create", digest, "--context", "e2e", "--state", "failure",
                "--url", "https://ci.example/1", env=admin_env(cluster, 3))
     assert done.returncode == 0, done.stderr
     blocked = cluster.call(1, f"{API}/promotions/{waiting.json()['id']}")
@@ -45,7 +45,7 @@ def test_a_check_that_is_reported_at_one_node_opens_the_gate_at_another(cluster,
     assert good.status == 201 and int(good.headers["X-Raft-Index"]) > 0, good
     done = cluster.call(3, f"{API}/promotions/{waiting.json()['id']}?wait=20")
     assert done.json()["state"] == "committed", done
-    listed = run("status-check", digest, env=admin_env(cluster, 1))
+    listed = run("check", "list", digest, env=admin_env(cluster, 1))
     assert "e2e" in listed.stdout and "success" in listed.stdout, listed.stdout
 
 
@@ -97,7 +97,7 @@ def test_a_long_reason_is_whole_and_a_digest_lifts_all_its_quarantines(cluster, 
         assert put_json(cluster, 1, f"{API}/quarantines", {"digest": image, "reason": reason}, "POST").status == 201
     stopped = ask(cluster, 1, name, "dev", "test", "1.0", wait=0)
     promotion, whole = stopped.json()["errors"][0]["detail"], f"{reason}; {gate(stopped, 'QUARANTINED')['fix']}"
-    remedy = gate(stopped, "QUARANTINED")["fix"].replace("quarantine lift", "hold delete")
+    remedy = gate(stopped, "QUARANTINED")["fix"]
     assert f"{reason}; {remedy}" in stopped.error()[1] and whole in promotion["summary"], stopped
     shown = run("why", promotion["id"], env=admin_env(cluster, 2)).stdout
     assert shown.count(reason) == 1 and remedy in shown, shown
@@ -163,17 +163,17 @@ def test_reports_are_for_those_who_may_use_the_content(cluster):
 def test_a_freeze_stops_at_every_node_until_it_is_lifted(cluster, run):
     name = new_pipeline(cluster)
     cluster.push_image(1, f"dev/{name}/web", "1.0", name)
-    assert run("freeze", "test", "--pipeline", name, env=admin_env(cluster, 1)).returncode == 64
-    mistyped = run("freeze", "tset", "--pipeline", name, "--reason", "x", env=admin_env(cluster, 1))
+    assert run("stage", "freeze", "test", "--pipeline", name, env=admin_env(cluster, 1)).returncode == 64
+    mistyped = run("stage", "freeze", "tset", "--pipeline", name, "--reason", "x", env=admin_env(cluster, 1))
     assert mistyped.returncode != 0 and "test" in mistyped.stderr, mistyped
-    frozen = run("freeze", "test", "--pipeline", name, "--reason", "incident 7", "--for", "1h",
+    frozen = run("stage", "freeze", "test", "--pipeline", name, "--reason", "incident 7", "--for", "1h",
                  env=admin_env(cluster, 2))
     assert frozen.returncode == 0, frozen.stderr
     hold = frozen.stdout.split()[1]
     waiting = ask(cluster, 3, name, "dev", "test", "1.0", wait=0)
     assert waiting.status == 423 and waiting.error()[0] == "FROZEN", waiting
     assert "incident 7" in gate(waiting, "FROZEN")["detail"], waiting
-    assert hold in run("holds", env=admin_env(cluster, 3)).stdout
+    assert hold in run("hold", "list", env=admin_env(cluster, 3)).stdout
     lifted = run("hold", "delete", hold, env=admin_env(cluster, 1))
     assert lifted.returncode == 0, lifted.stderr
     done = cluster.call(2, waiting.headers["Location"] + "?wait=20")
@@ -219,7 +219,7 @@ def test_what_is_quarantined_is_not_served_by_any_node(cluster, run):
     image = cluster.push_image(1, repository, "1.0", name)
     layer = cluster.call(1, f"/v2/{repository}/manifests/1.0").json()["layers"][0]["digest"]
     other = cluster.push_image(1, repository, "2.0", name + "other")
-    done = run("quarantine", layer, "--block-pull", "--reason", "CVE-2026-1111",
+    done = run("image", "quarantine", layer, "--block-pull", "--reason", "CVE-2026-1111",
                env=admin_env(cluster, 2))
     assert done.returncode == 0, done.stderr
     hold = done.stdout.split()[1]

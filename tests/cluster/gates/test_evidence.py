@@ -12,6 +12,7 @@ import caisson
 import command
 from accounts import new_user
 from artifacts import TEST_RESULT
+from pipelines import as_file
 from signer import IN_TOTO, SIMPLE_SIGNING, SPDX, Attacher, Signer, spdx
 
 API = "/api/v1/promotions"
@@ -98,7 +99,7 @@ def test_a_signature_lets_a_promotion_through_that_was_blocked(cluster, keys, ru
     receipt = cluster.call(3, f"{API}/{promotion}/receipt").json()
     assert signature in base64.b64decode(receipt["payload"]).decode()
     assert known() == [("verified", "ci"), ("refused", None)], known()
-    assert "verified, by ci" in run("digest", shop.digest, env=login).stdout
+    assert "verified, by ci" in run("image", "show", shop.digest, env=login).stdout
     held = cluster.call(1, f"/v2/prod/{shop.name}/web/manifests/{signature}",
                         headers={"Accept": caisson.MANIFEST})
     assert held.status == 200, held
@@ -347,6 +348,6 @@ def test_keys_that_cannot_be_read_are_refused_with_the_pipeline(cluster, run, tm
     answer = call(cluster, 1, "/api/v1/pipelines/k", document)
     assert answer.status == 400 and "ci" in str(answer.json()), answer
     file = tmp_path / "k.yaml"
-    file.write_text(json.dumps(document))
-    done = run("policy", "lint", "-f", file)
+    file.write_text(json.dumps(as_file(document)))
+    done = run("config", "lint", "-f", file)
     assert done.returncode != 0 and "ci" in done.stderr, done

@@ -68,6 +68,6 @@ def test_the_url_is_hidden_and_kept(fresh_cluster, tmp_path):
     node.push_image(1, "shop-dev/web", "1", "a")
     run("promote shop-dev/web:1 --to test", code=3)
     caisson.wait_until(lambda: "WEBHOOK_FAILED" in json.dumps(get("promotions")) + run("promotion list"), 20, "a try")
-    for line in ("audit -o json", "event list -o json"):
+    for line in ("audit list -o json", "event list -o json"):
         run(line)
     assert "s3cret" not in node.log(1)

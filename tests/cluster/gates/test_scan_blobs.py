@@ -86,7 +86,7 @@ def test_findings_are_shared_and_restored_and_made_again_when_lost(fresh_cluster
         scanned.worker.new_database()
         fingerprint = scanned.worker.scan(digest, findings)
     (blob,), (_,) = files_with(cluster, b"CVE-2026-7001"), files_with(cluster, NAMES)
-    command.run(cluster, "backup", "create", "--to", tmp_path / "place", node=1)
+    command.run(cluster, "backup", "create", tmp_path / "place", node=1)
 
     # A gate that needs names finds out that the file is gone. Then the counts no longer pass, either.
     blob.unlink()

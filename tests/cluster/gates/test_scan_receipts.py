@@ -88,7 +88,7 @@ def test_the_evidence_of_each_platform_outlives_the_image_and_the_scanner(fresh_
             caisson.expect(cluster.call(1, f"/v2/{stage}/{name}/web/manifests/{digest}", "DELETE"), 202)
     cluster.end_undo()
     caisson.wait_until(lambda: command.run(cluster, "gc", "run", node=1) and not has_file(later), 15, "the collection")
-    command.run(cluster, "backup", "create", "--to", tmp_path / "place", node=1)
+    command.run(cluster, "backup", "create", tmp_path / "place", node=1)
     new = restored(tmp_path / "place", tmp_path / "data")
     new.serve()
     new.admin = cluster.admin

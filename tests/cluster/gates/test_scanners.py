@@ -52,7 +52,6 @@ def test_one_command_makes_the_scanner_its_robot_and_the_file(cluster, name, tmp
 
     # Only what is named changes, and the robot follows the database.
     assert "may now pull" in run(cluster, "scanner", "update", name, "--database", f"{name}/other:1")
-    run(cluster, "retention", "ignore", name)
     assert settings(cluster, name).json() == {**shown, "database": f"{name}/other:1"}
     assert cluster.call(2, f"/v2/{name}/other/tags/list", auth=auth).status == 404
     assert f"{name}/other:1" in run(cluster, "scanner", "list")

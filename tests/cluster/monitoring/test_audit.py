@@ -19,8 +19,7 @@ def fixture_name():
 
 
 def trail(cluster, *arguments, **options):
-    return [json.loads(line) for line in
-            run(cluster, "audit", "-o", "json", *arguments, **options).splitlines()]
+    return json.loads(run(cluster, "audit", "list", "-o", "json", *arguments, **options))["entries"]
 
 
 def change_everything(cluster, name):
@@ -72,9 +71,9 @@ def test_filters(cluster, name):
     assert trail(cluster, "--object", f"{name}/web:1.0", "--action", "tag.removed") == by_user
     assert not trail(cluster, "--actor", user[0], "--from", "192.0.2.1")
     assert not trail(cluster, "--actor", user[0], "--since", "2099-01-01T00:00:00Z")
-    table = run(cluster, "audit", "--actor", user[0])
+    table = run(cluster, "audit", "list", "--actor", user[0])
     assert table.startswith("TIME") and f"{name}/web:1.0" in table
-    assert "--since" in run(cluster, "audit", "--since", "yesterday", code=64)
+    assert "--since" in run(cluster, "audit", "list", "--since", "yesterday", code=64)
     assert not run(cluster, "audit", "list", "--until", "2001-01-01", "-q")
     assert "--until" in run(cluster, "audit", "list", "--until", "1h", "--follow", code=64)
     assert cluster.call(1, "/api/v1/audit/entries?since=soon").status == 400
@@ -117,10 +116,10 @@ def test_trusted_proxies_name_the_client(fresh_cluster):
 
 
 def test_a_misspelt_question_is_refused(cluster):
-    said = run(cluster, "audit", "--action", "tag.remove", code=1)
+    said = run(cluster, "audit", "list", "--action", "tag.remove", code=64)
     assert "did you mean tag.removed?" in said
-    assert " vulnerability webhook (" in run(cluster, "audit", "--action", "everything", code=1)
-    assert "192.0.2.7" in run(cluster, "audit", "--from", "node-1", code=1)
+    assert " vulnerability webhook (" in run(cluster, "audit", "list", "--action", "everything", code=64)
+    assert "192.0.2.7" in run(cluster, "audit", "list", "--from", "node-1", code=64)
     for query in ("action=user.add", "kind=promotion", "from=10.0.0"):
         assert cluster.call(1, f"/api/v1/audit/entries?{query}").status == 400, query
     assert not trail(cluster, "--from", "2001:DB8:0::9")
@@ -144,11 +143,11 @@ def test_each_action_may_be_asked_for():
 def test_auditors_may_read_it(cluster, name):
     assert trail(cluster, "--since", "1s", auth=new_user(cluster, "a" + name, ["audit"], "**")) \
         is not None
-    run(cluster, "audit", auth=new_user(cluster, "p" + name, ["pull"], "**"), code=2)
+    run(cluster, "audit", "list", auth=new_user(cluster, "p" + name, ["pull"], "**"), code=2)
 
 
 def test_follow(cluster, name):
-    command = [caisson.BINARY, "audit", "--follow", "-o", "json", "--object", "u" + name]
+    command = [caisson.BINARY, "audit", "list", "--follow", "-o", "json", "--object", "u" + name]
     with subprocess.Popen(command, env=environment(cluster), stdout=subprocess.PIPE,
                           text=True) as follower:
         try:

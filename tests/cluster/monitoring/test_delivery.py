@@ -364,7 +364,7 @@ def test_a_restored_cluster_sends_nothing_by_itself(node, new_hook, run, tmp_pat
     hook = new_hook(503)
     hook.push("1")
     hook.receiver.wait(1)
-    command.run(node, "backup", "create", "--to", tmp_path / "backup", node=1)
+    command.run(node, "backup", "create", tmp_path / "backup", node=1)
     caisson.expect(node.call(1, hook.path, "DELETE"), 204)
     with contextlib.closing(Restored(run, tmp_path / "backup", tmp_path / "data")) as restored:
         assert restored.done.returncode == 0, restored.done

@@ -111,7 +111,7 @@ def test_explain_says_what_each_node_did(cluster):
     assert answer["user"] == "admin", answer
     asked, = (item for item in answer["handled"] if "peer" not in item)  # The others did parts of it.
     assert (asked["node"], asked["method"], asked["status"], asked["received"]) == ("node-2", "PUT", 201, len(blob))
-    table = run(cluster, "explain", "--request", "explained-1")
+    table = run(cluster, "request", "show", "explained-1")
     assert "node-1" in table and "node-2" in table and "201" in table
 
 
@@ -119,9 +119,9 @@ def test_explain_says_why_a_request_failed(cluster):
     wrong = cluster.call(2, "/v2/explained/app/manifests/one", "PUT", b"no manifest",
                          {"Content-Type": caisson.MANIFEST, "X-Request-Id": "explained-2"})
     assert wrong.status == 400
-    assert wrong.error()[1][:60] in run(cluster, "explain", "--request", "explained-2")
+    assert wrong.error()[1][:60] in run(cluster, "request", "show", "explained-2")
     other = new_user(cluster, "explained", ["pull"], "explained/**")
-    assert "no node has a record" in run(cluster, "explain", "--request", "explained-2", auth=other, code=1)
+    assert "no node has a record" in run(cluster, "request", "show", "explained-2", auth=other, code=1)
     # Another user with the same id sees only their own request.
     assert cluster.call(1, "/v2/", auth=other, headers={"X-Request-Id": "explained-2"}).status == 200
     answer = caisson.wait_until(

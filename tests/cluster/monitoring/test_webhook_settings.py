@@ -64,7 +64,7 @@ def test_the_verbs(node):
     run(node, "webhook update argo --url-secret argo-url")
     assert "url" not in show(node, "argo") and "in the file argo-url" in run(node, "webhook show argo")
     run(node, "webhook delete argo")
-    assert "webhook.resent" in run(node, "audit --action webhook.resent -o json")
+    assert "webhook.resent" in run(node, "audit list --action webhook.resent -o json")
     assert "s3cret" not in node.log(1)
 
 
@@ -102,7 +102,7 @@ def test_files_round_trip_without_the_url(node, tmp_path):
     run(node, "config diff -f", file)  # So the URL is still whole, and a file that is silent on a pause leaves it.
     write(url=URL + "2", events=["promotion.*"])
     assert f"{HOST}/ (new)" in run(node, "apply -f", file)
-    assert "whole_url" in run(node, "audit --action webhook.changed -o json")
+    assert "whole_url" in run(node, "audit list --action webhook.changed -o json")
     write(url="http://127.0.0.1:10/ (hidden)", events=["promotion.*"])
     assert "whole URL" in run(node, "apply -f", file, code=64)
     run(node, "webhook delete chat")
@@ -117,7 +117,7 @@ def test_a_new_cluster_from_an_old_state_has_paused_webhooks(fresh_cluster, tmp_
     node.push_image(1, "dev/a", "1", "a")
     line = ["cluster", "recover"]
     if way == "restore":
-        run(node, "backup create --to", tmp_path / "place")
+        run(node, "backup create", tmp_path / "place")
         line = ["backup", "restore", tmp_path / "place", "--name", "node-1", "--plain-http"]
         for offset, option in ((1, "--listen"), (101, "--raft-listen"), (201, "--data-listen")):
             line += [option, f"127.0.0.1:{node.base_port + offset}"]

@@ -8,7 +8,7 @@ import caisson
 import command
 from accounts import new_user
 from api import put_json
-from pipelines import PROMOTIONS, new_approver, new_name, put_pipeline, two_stages
+from pipelines import PROMOTIONS, as_file, new_approver, new_name, put_pipeline, two_stages
 from terminal import Terminal
 
 
@@ -159,6 +159,6 @@ def test_approvers_and_events_are_told_what_is_withdrawn(node, ann):
 @pytest.mark.parametrize("changes, warns", [({}, True), ({"min": 1}, True), ({"min": 2}, False)])
 def test_lint_warns_if_the_author_can_vote_alone(run, tmp_path, changes, warns):
     file = tmp_path / "shop.json"
-    file.write_text(json.dumps({**two_stages("shop"), "changes": {"users": ["ann", "ben"], **changes}}))
+    file.write_text(json.dumps({**as_file(two_stages("shop")), "changes": {"users": ["ann", "ben"], **changes}}))
     done = run("config", "lint", "-f", file)
     assert done.returncode == 0 and ("author's own vote" in done.stdout + done.stderr) == warns, done

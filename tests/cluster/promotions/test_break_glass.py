@@ -38,7 +38,7 @@ def test_two_people_pass_a_gate_and_the_record_says_so(cluster, run):
     for node in (1, 2, 3):
         answer = override(node, people[0])
         assert answer.status == 202 and answer.json()["state"] != "committed", answer
-    done = run("override", path.rsplit("/", 1)[1], "--gate", "soak", "--reason", "incident 7",
+    done = run("promotion", "override", path.rsplit("/", 1)[1], "--gate", "soak", "--reason", "incident 7",
                "--server", cluster.url(2), "--user", people[1][0],
                env={"CAISSON_PASSWORD": people[1][1]})
     assert done.returncode == 0 and "committed" in done.stdout, done

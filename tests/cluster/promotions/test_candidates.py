@@ -40,7 +40,7 @@ def test_a_release_set_is_followed_through_its_stages(cluster, run):
     assert done.returncode == 0, (done.stdout, done.stderr)
     shown = run("candidate", "show", candidate, "--pipeline", name, env=admin_env(cluster, 3))
     assert f"prod/{name}/web" in shown.stdout and "1.0" in shown.stdout, shown.stdout
-    assert "dev, test, prod" in run("candidates", "--pipeline", name, env=admin_env(cluster, 2)).stdout
+    assert "dev, test, prod" in run("candidate", "list", "--pipeline", name, env=admin_env(cluster, 2)).stdout
 
 
 def test_bad_candidates_are_told_what_is_wrong(cluster):

@@ -6,7 +6,7 @@ import yaml
 
 import command
 from api import put_json
-from pipelines import Guarded, new_pipeline
+from pipelines import Guarded, as_file, new_pipeline
 from terminal import Terminal
 
 
@@ -77,7 +77,7 @@ def test_changes_of_a_scanner_wait_for_the_pipeline_that_relies_on_it(cluster, t
     before = settings().json()
     file.write_text(json.dumps({"kind": "scanner", **before, "repositories": ["nothing/**"]}))
     for change in (("apply", "-f", file), ("scanner", "update", name, "--tool", "grype"),
-                   ("scanner", "delete", name), ("retention", "ignore", name, "--undo"),
+                   ("scanner", "delete", name),
                    ("scanner", "update", name, "--worker-file", tmp_path / "new.yaml")):
         assert f"caisson pipeline approve {guarded.name}" in command.run(cluster, *change, code=3)
         assert settings(login("old.yaml")).json() == before
@@ -105,7 +105,7 @@ def test_one_file_sets_up_a_guarded_pipeline_with_its_scanner(cluster, tmp_path)
 
 def test_a_dry_run_of_apply_names_the_vote(cluster, tmp_path):
     guarded, file = Guarded(cluster), tmp_path / "pipeline.json"
-    file.write_text(json.dumps({key: value for key, value in guarded.document.items() if key != "changes"}))
+    file.write_text(json.dumps({key: value for key, value in as_file(guarded.document).items() if key != "changes"}))
     assert f"would wait for approval by the approvers of pipeline {guarded.name}" in command.run(
         cluster, "apply", "-f", file, "--dry-run")
 

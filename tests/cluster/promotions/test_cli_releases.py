@@ -196,7 +196,7 @@ def test_a_release_file_takes_one_value_for_a_list(new_shop, tmp_path):
         path.write_text(f"images: {images}")
         assert sorted(tag["name"] for tag in shop.json("promote", "-f", path, "--dry-run")["items"][0]["tags"]) == tags
     path.write_text(f"pipeline: SHOP\nimages: [{item}]")
-    assert '"pipeline" must be a name of' in shop("promote", "-f", path, "--to", shop.prod, code=1).stderr
+    assert '"pipeline" must be a name of' in shop("promote", "-f", path, "--to", shop.prod, code=64).stderr
 
 
 def test_a_choice_is_listed_and_never_guessed(cluster, new_shop):
@@ -251,7 +251,6 @@ def test_one_image_goes_back_to_the_revision_before_its_last_change(new_shop):
     assert shop("stage", "show", shop.prod, "--at", "2020-01-01", "-q").stdout == ""
     assert f"{shop.prod}/web:stable" in shop("stage", "show", shop.prod, "-q").stdout.split()
     shop("stage", "show", shop.prod, "--at", "tuesday", code=64)
-    shop("env", shop.prod, "--at", "tuesday", code=1)
     listed = re.search(r"sha256:\w{12}\b", " ".join(shop.at_terminal("candidate", "list", "--pipeline", shop.name)))[0]
     assert shop.json("candidate", "show", listed, "--pipeline", shop.name)["id"].startswith(listed)
 
@@ -287,7 +286,7 @@ def test_holds_end_by_the_names_that_made_them(new_shop):
     shop(*freeze, "--until", "tuesday", code=64)
     assert "nothing changed" in shop("stage", "unfreeze", shop.prod).stderr
     own = shop(*freeze, "--until", "2099-12-24 18:00", "-q").stdout.strip()
-    shop("freeze", shop.prod, "--reason", "by the old spelling")
+    shop("hold", "create", "--pipeline", shop.name, "--stage", shop.prod, "--reason", "a second freeze")
     wide = shop.json("hold", "create", "--pipeline", shop.name, "--reason", "holidays")["id"]
     held = shop.json("hold", "show", own[:14])
     assert (held["pipeline"], held["until"]) == (shop.name, "2099-12-24T18:00:00.000Z"), held

@@ -34,7 +34,7 @@ def test_a_reason_does_not_steer_the_terminal(cluster, run):
     done = run("promote", f"dev/{name}/web:1.0", "--to", "test", "--wait", "30s", "--reason", reason, "-o", "json",
                env=env)
     assert done.returncode == 0 and done.stdout.isascii() and json.loads(done.stdout)["reason"] == reason, done
-    assert "a?2Jb?c?" in run("history", "test", "--pipeline", name, env=env).stdout
+    assert "a?2Jb?c?" in run("stage", "history", "test", "--pipeline", name, env=env).stdout
     assert "a?2Jb?c?" in run(reason, env=env).stderr
 
 
@@ -51,7 +51,7 @@ def test_history_and_lock_files(cluster, run):
     env = {"CAISSON_PASSWORD": cluster.admin[1]}
 
     def lock(*arguments):
-        done = run("lock", "test", "--pipeline", name, *arguments, *login, env=env)
+        done = run("stage", "lockfile", "test", "--pipeline", name, *arguments, *login, env=env)
         assert done.returncode == 0, done
         return done.stdout
 
@@ -70,7 +70,7 @@ def test_history_and_lock_files(cluster, run):
         f'images:\n  "web":\n    repository: "{image}"\n    tag: "stable"\n'
         f'    digest: "{digests[1]}"\n')
     assert lock("--format", "helm", "--tag", "nothing") == "images: {}\n"
-    assert run("history", "test", "--pipeline", name, *login, env=env).returncode == 0
+    assert run("stage", "history", "test", "--pipeline", name, *login, env=env).returncode == 0
     assert cluster.call(2, f"{API}/environments/test/lock?pipeline={name}&n=0").json()["images"] == []
     for query in ("&format=xml", "&registry=a%20b", "&at=never", "&n=many"):
         bad = cluster.call(1, f"{API}/environments/test/lock?pipeline={name}{query}")
@@ -108,7 +108,7 @@ def test_a_lock_file_by_tag_takes_no_list_of_all_tags(run):
         return {"images": [{"repository": f"prod/{name}"} for name in names]}
 
     with stage_of(answer) as url:
-        done = run("lock", "prod", "--pipeline", "shop", "--tag", "stable", "--server", url)
+        done = run("stage", "lockfile", "prod", "--pipeline", "shop", "--tag", "stable", "--server", url)
     assert done.returncode == 0, done
     assert [one["repository"] for one in json.loads(done.stdout)["images"]] == ["prod/web"]
     assert "prod/api has no tag stable" in done.stderr and "prod/web" not in done.stderr, done.stderr
@@ -128,7 +128,8 @@ def test_a_lock_file_is_of_the_revision_that_was_checked(run, form, chosen):
         return {"raft_index": index, "images": [{"repository": f"prod/{name}"} for name in names]}
 
     with stage_of(answer) as url:
-        done = run("lock", "prod", "--pipeline", "shop", *chosen, "--strict", "--format", form, "--server", url)
+        done = run("stage", "lockfile", "prod", "--pipeline", "shop", *chosen, "--strict", "--format", form,
+                   "--server", url)
     assert done.returncode == 0 and done.stderr == "", done
     if form == "json":
         assert json.loads(done.stdout)["raft_index"] == 7, done

@@ -4,7 +4,7 @@ import re
 
 import command
 from api import put_json
-from pipelines import Guarded, new_approver, new_pipeline
+from pipelines import Guarded, as_file, new_approver, new_pipeline
 
 
 def test_a_change_waits_for_two_people(cluster, run, tmp_path):
@@ -20,10 +20,10 @@ def test_a_change_waits_for_two_people(cluster, run, tmp_path):
 
     document["stages"][2]["gates"] = [{"id": "size", "type": "size", "maxImage": "1GiB"}]
     file = tmp_path / "pipeline.json"
-    file.write_text(json.dumps(document))
-    done = run("pipeline", "apply", "-f", file, "-o", "json", "--server", cluster.url(2), "--user",
+    file.write_text(json.dumps(as_file(document)))
+    done = run("apply", "-f", file, "-o", "json", "--server", cluster.url(2), "--user",
                "admin", env={"CAISSON_PASSWORD": cluster.admin[1]})
-    waiting = json.loads(done.stdout)
+    [waiting] = [change["waits"] for change in json.loads(done.stdout)["changes"]]
     assert done.returncode == 3 and waiting["agreed"] == 0, done
     change = cluster.call(3, path + "/change").json()
     assert change["revision"] == waiting["revision"] and change["document"] == document
@@ -83,8 +83,8 @@ def test_imports_wait_for_them_too(cluster, tmp_path):
     cluster.push_image(1, f"{name}/api", "2.0", name + "api")
     attach(cluster, f"{name}/web", name, image)
     cluster.push_image(1, first, "rejected", "left by an earlier run")
-    command.run(cluster, "export", f"{name}/**", "--to", str(tmp_path / "old.tar"))
-    importing = ("import", str(tmp_path / "old.tar"), "--into", "prod", "--as-release")
+    command.run(cluster, "image", "export", f"{name}/**", "--to", str(tmp_path / "old.tar"))
+    importing = ("image", "import", str(tmp_path / "old.tar"), "--into", "prod", "--as-release")
 
     said = command.run(cluster, *importing, code=3)
     assert "0 tags copied" in said and f"caisson pipeline approve {name} --revision sha256:" in said, said
@@ -107,10 +107,11 @@ def test_imports_wait_for_them_too(cluster, tmp_path):
 def test_retention_waits_for_them_too(cluster, tmp_path):
     guarded = Guarded(cluster)
     name = guarded.name
-    rule = {"retention": name, "repositories": [f"*/{name}/*"], "stages": ["prod"], "keep": {"newest": 7}}
+    rule = {"kind": "retention", "name": name, "repositories": [f"*/{name}/*"], "stages": ["prod"],
+            "keep": {"newest": 7}}
     (tmp_path / "rule.yaml").write_text(json.dumps(rule))
 
-    assert "not in effect yet" in command.run(cluster, "retention", "put", str(tmp_path / "rule.yaml"), code=3)
+    assert "not in effect yet" in command.run(cluster, "apply", "-f", str(tmp_path / "rule.yaml"), code=3)
     assert cluster.call(1, f"/api/v1/retention/{name}").status == 404
     assert "keep" in guarded.both_approve()
     assert cluster.call(1, f"/api/v1/retention/{name}").json()["by"] == "admin"
@@ -126,9 +127,9 @@ def test_retention_waits_for_them_too(cluster, tmp_path):
     rule["keep"]["newest"] = 1
     guarded.document["stages"][2]["tags"] = {"channels": ["stable"]}
     (tmp_path / "files").mkdir()
-    (tmp_path / "files" / "all.yaml").write_text(json.dumps(
-        {"pipelines": [guarded.document], "retention": [rule], "groups": [{"name": name}]}))
-    said = command.run(cluster, "config", "apply", "-f", str(tmp_path / "files"), code=3)
+    (tmp_path / "files" / "all.yaml").write_text(
+        "\n---\n".join(map(json.dumps, [as_file(guarded.document), rule, {"kind": "group", "name": name}])))
+    said = command.run(cluster, "apply", "-f", str(tmp_path / "files"), code=3)
     assert "1 change made" in said and said.count("not in effect yet") == 2, said
     guarded.both_approve("--all")
     command.run(cluster, "config", "diff", "-f", str(tmp_path / "files"))

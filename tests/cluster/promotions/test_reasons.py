@@ -30,7 +30,7 @@ def test_every_node_gives_the_same_reason(cluster):
     name = new_pipeline(cluster)
     web = f"dev/{name}/web"
     digest = cluster.push_image(1, web, "1", name)
-    command.run(cluster, "quarantine", digest, "--block-pull", "--reason", "has a backdoor")
+    command.run(cluster, "image", "quarantine", digest, "--block-pull", "--reason", "has a backdoor")
     for reason, code, method, path, body in [
             ("ROUTE_UNKNOWN", "NOT_FOUND", "GET", f"{API}/nothing", None),
             ("NOT_FOUND", "NOT_FOUND", "DELETE", f"{API}/groups/{name}", None),
@@ -52,7 +52,8 @@ def test_every_node_gives_the_same_reason(cluster):
     ({"message": "there is nothing at this path", "detail": {"reason": "NOT_FOUND"}}, False)])
 def test_a_command_reads_the_sentence_only_without_a_reason(run, error, is_earlier):
     with receiver.Receiver(receiver.Answer(404, json.dumps({"errors": [error]}).encode())) as server:
-        done = run("quarantine", caisson.digest_of(b""), "--reason", "bad", "--dry-run", "--server", server.url)
+        done = run("image", "quarantine", caisson.digest_of(b""), "--reason", "bad",
+                   "--dry-run", "--server", server.url)
     assert server.requests and done.returncode == 1, done
     assert ("runs a version that is too old" in done.stderr) == is_earlier, done
 
@@ -70,7 +71,7 @@ def test_only_the_remedy_gets_a_new_spelling(cluster):
     words = "moving the caisson environment; then run: caisson freeze lift now"
     name = new_pipeline(cluster)
     cluster.push_image(1, f"dev/{name}/web", "1", name)
-    command.run(cluster, "freeze", "test", "--pipeline", name, "--reason", words)
+    command.run(cluster, "stage", "freeze", "test", "--pipeline", name, "--reason", words)
     body = {"pipeline": name, "to": "test", "reason": words, "items": [{"repo": f"dev/{name}/web", "tag": "1"}]}
     stopped = put_json(cluster, 1, f"{API}/promotions", body, "POST")
     promotion = detail(stopped)

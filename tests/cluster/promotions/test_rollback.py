@@ -57,9 +57,9 @@ def test_prod_goes_back_to_a_revision_and_history_keeps_all_of_it(cluster, run):
     assert again.returncode == 0 and "nothing to roll back" in again.stdout, again.stdout
     assert f"1 tag is newer than revision 1 and remains unchanged: prod/{name}/web:extra" in again.stdout, again.stdout
 
-    shown = run("diff", "test", "prod", "--pipeline", name, env=admin_env(cluster, 2))
+    shown = run("stage", "diff", "test", "prod", "--pipeline", name, env=admin_env(cluster, 2))
     assert two[:19] in shown.stdout and one[:19] in shown.stdout and "extra" not in shown.stdout
-    same = run("diff", "dev", "test", "--pipeline", name, env=admin_env(cluster, 2))
+    same = run("stage", "diff", "dev", "test", "--pipeline", name, env=admin_env(cluster, 2))
     assert "same tags" in same.stdout, same.stdout
 
 
@@ -98,12 +98,12 @@ def test_a_rollback_of_one_image_with_more_tags_than_an_item_holds(cluster, run)
     bad = environment(cluster, 1, name, "test")
     back = ("rollback", "test", "--pipeline", name, "--to-revision", 3, "--wait", "20s")
     for wrong in (f"dev/{name}/web", f"test/{name}/wep"):
-        done = run(*back, "--image", wrong, env=admin_env(cluster, 1))
+        done = run(*back, "--repository", wrong, env=admin_env(cluster, 1))
         assert done.returncode == 1 and f"has no repository {wrong}" in done.stderr, done
     user, password = new_approver(cluster, "otto" + name, f"prod/{name}/**")
     blind = run(*back, env={**admin_env(cluster, 1), "CAISSON_USER": user, "CAISSON_PASSWORD": password})
     assert (blind.returncode, blind.stdout) == (2, "") and "you cannot read" in blind.stderr, blind
-    done = run(*back, "--image", f"test/{name}/web", env=admin_env(cluster, 2))
+    done = run(*back, "--repository", f"test/{name}/web", env=admin_env(cluster, 2))
     assert done.returncode == 0, done
     api = f"test/{name}/api:stable"
     assert environment(cluster, 3, name, "test") == {**before, api: bad[api]} != bad

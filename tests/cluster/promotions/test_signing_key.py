@@ -109,7 +109,7 @@ def test_other_clusters_and_backups_get_the_new_keys(fresh_cluster, run, tmp_pat
     before = keys(shop.cluster)
     wait_until(lambda: shop.cluster.call(1, "/api/v1/cluster/ca", "POST").status == 201, 60, "a new CA")
     shop.run("ca", "forget", "--force")
-    shop.run("backup", "create", "--to", tmp_path / "backup")
+    shop.run("backup", "create", tmp_path / "backup")
     with contextlib.closing(Restored(run, tmp_path / "backup", tmp_path / "restored")) as restored:
         restored.serve()
         restored.admin = shop.cluster.admin

@@ -302,7 +302,7 @@ def test_a_rejection_is_remembered(cluster, team):
         team.push(service, "1.0.0")
     asked = json.loads(team.promote_all("-o", "json", code=3))
     approver = new_user(cluster, "a" + team.name, ["pull", "approve"], f"*/{team.name}/*")
-    run(cluster, "reject", asked["id"], "--comment", "secret leaks", auth=approver)
+    run(cluster, "reject", asked["id"], "--reason", "secret leaks", auth=approver)
     said = f"its promotion {asked['id']} was rejected by {approver[0]}"
     assert f"web cannot be included: {said}: secret leaks" in team.promote_all(code=2)
     assert f"web: --all-from leaves out 1.0.0 because {said}" in team.diff("--services")

@@ -10,7 +10,7 @@ import caisson
 import command
 from caches import Mirror
 from caisson import wait_until
-from pipelines import new_approver
+from pipelines import as_file, new_approver
 from receipts import Shop, tag_of
 from restores import Restored
 from terminal import Terminal
@@ -113,7 +113,7 @@ def test_a_change_that_withdraws_them_warns_first(cluster, shop, tmp_path):
     shop.promote()
     path, file = f"/api/v1/pipelines/{shop.name}", tmp_path / "pipeline.json"
     warning = f"1 image of stage test in pipeline {shop.name} loses its receipts in {shop.receipts}"
-    document = cluster.call(1, path).json()
+    document = as_file(cluster.call(1, path).json())
     dev, test = document["stages"][:2]
 
     def write(**changed):
@@ -122,13 +122,13 @@ def test_a_change_that_withdraws_them_warns_first(cluster, shop, tmp_path):
         return file
 
     for changed in ({"name": "eu", "receipts": f"{shop.name}/eu"}, {"receipts": None}, {"receipts": f"{shop.name}/eu"},
-                    {"repos": f"other/{shop.name}/*"}):
+                    {"repositories": f"other/{shop.name}/*"}):
         assert warning in shop.run("apply", "-f", write(**changed), "--dry-run"), changed
     assert warning not in shop.run("apply", "-f", write(), "--dry-run")
     assert warning in shop.run("pipeline", "delete", shop.name, "--dry-run")
 
     file.write_text(json.dumps(document).replace(shop.receipts, f"{shop.name}/eu"))
-    assert warning in shop.run("pipeline", "apply", "-f", file, "--dry-run")
+    assert warning in shop.run("apply", "-f", file, "--dry-run")
     with Terminal("apply", "-f", str(file), env=command.environment(cluster)) as terminal:
         terminal.expect("loses its receipts")
         terminal.expect("[y/N]")
@@ -190,7 +190,7 @@ def test_exports_backups_and_mirrors_carry_them(fresh_cluster, run, tmp_path):
                env=command.environment(second, node=1))
     assert done.returncode == 0 and shop.envelopes(second) == envelopes, done
 
-    shop.run("backup", "create", "--to", tmp_path / "backup")
+    shop.run("backup", "create", tmp_path / "backup")
     with contextlib.closing(Restored(run, tmp_path / "backup", tmp_path / "restored")) as restored:
         restored.serve()
         restored.admin = shop.cluster.admin

@@ -14,7 +14,7 @@ import command
 import scanning
 import versions
 from accounts import new_user
-from pipelines import PROMOTIONS, ask, new_name, new_pipeline, put_pipeline, two_stages
+from pipelines import PROMOTIONS, as_file, ask, new_name, new_pipeline, put_pipeline, two_stages
 from scan_worker import Finding, ScanWorker
 
 CVE = "CVE-2026-7001"
@@ -206,8 +206,8 @@ def test_a_renamed_stage_is_rolled_back(cluster, tmp_path):
     for version in ("1.0.0", "2.0.0"):
         cluster.push_image(1, f"dev/{name}/web", version, name + version)
         caisson.expect(ask(cluster, 1, name, "dev", "test", version), 200)
-    (tmp_path / "pipeline.json").write_text(json.dumps(staged(name, "eu")))
-    assert "is renamed to eu" in command.run(cluster, "pipeline", "apply", "-f", tmp_path / "pipeline.json", "--yes")
+    (tmp_path / "pipeline.json").write_text(json.dumps(as_file(staged(name, "eu"))))
+    assert "is renamed to eu" in command.run(cluster, "apply", "-f", tmp_path / "pipeline.json", "--yes")
     command.run(cluster, "rollback", "eu", "--pipeline", name, "--to-revision", "1", "--delete-tags", "--reason", "bad",
                 "--yes", "--wait", "20s")
     command.run(cluster, "stage", "report", "eu", "--pipeline", name, "--since", "1d", "--html", tmp_path / "r.html")

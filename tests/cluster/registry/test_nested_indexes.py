@@ -77,7 +77,7 @@ def put_pipeline(cluster, worker):
 
 
 def export_and_import(cluster, folder, code=0):
-    (folder / "key").write_text(cli(cluster, "signing-key"))
+    (folder / "key").write_text(cli(cluster, "signing-key", "show"))
     cli(cluster, "image", "export", f"{WEB}:1", "--to", folder / "web.tar")
     return cli(cluster, "image", "import", folder / "web.tar", "--trust", folder / "key", "--into", "copy", code=code)
 
@@ -102,7 +102,8 @@ def test_an_image_at_the_limit_is_restored_and_copied(node, tmp_path):
     nested.check_pull(f"copy/{WEB}")
     cli(node, "backup", "create", tmp_path / "backup")
     for options in (["--dry-run"], []):
-        cli(node, "backup", "restore", tmp_path / "backup", "--repository", WEB, "--into", "again", *options)
+        cli(node, "image", "import", "--from-backup", tmp_path / "backup", "--repositories", WEB, "--into", "again",
+            *options)
     nested.check_pull(f"again/{WEB}")
 
 
@@ -115,7 +116,7 @@ def test_lost_content_at_the_limit_is_repaired_from_a_backup(node, restored, tmp
     new = restored(tmp_path / "damaged", tmp_path / "data")
     new.serve()
     new.admin = node.admin
-    repair = ("backup", "restore", tmp_path / "whole", "--repository", WEB, "--server", new.urls[0])
+    repair = ("image", "import", "--from-backup", tmp_path / "whole", "--repositories", WEB, "--server", new.urls[0])
     assert "would have it again: 3 blobs" in cli(node, *repair, "--dry-run")
     assert "has it again: 3 blobs" in cli(node, *repair)
     nested.check_pull(cluster=new)
@@ -161,7 +162,7 @@ def test_the_deletion_of_a_deeper_image_is_undone(too_deep):
 def test_a_dry_run_predicts_the_refusal_of_a_deeper_image(too_deep, tmp_path):
     cluster = too_deep.cluster
     cli(cluster, "backup", "create", tmp_path / "backup")
-    restore = ("backup", "restore", tmp_path / "backup", "--repository", WEB)
+    restore = ("image", "import", "--from-backup", tmp_path / "backup", "--repositories", WEB)
     assert REFUSAL in cli(cluster, *restore, "--into", "again", "--dry-run", code=1)
     assert REFUSAL in cli(cluster, *restore, "--into", "again", code=1)
     if len(too_deep.manifests) > 2 * LIMIT:
@@ -177,7 +178,8 @@ def test_level_7_keeps_its_limits_and_sentences(fresh_cluster, tmp_path):
     Nested(cluster, LIMIT + 1)
     assert "8 steps away from the image that would move" in cli(cluster, "image", "verify", f"{WEB}:1", code=1)
     cli(cluster, "backup", "create", tmp_path / "backup")
-    cli(cluster, "backup", "restore", tmp_path / "backup", "--repository", WEB, "--into", "again", "--dry-run")
+    cli(cluster, "image", "import", "--from-backup", tmp_path / "backup", "--repositories", WEB, "--into", "again",
+        "--dry-run")
     cli(cluster, "repository", "delete", WEB, "--yes")
     assert f"{WEB}:1: repository {WEB} never had this image" in cli(cluster, "tag", "restore", WEB, code=1)
 

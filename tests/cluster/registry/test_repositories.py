@@ -120,7 +120,7 @@ def test_usage_tells_alone_from_shared(cluster, name):
         assert first["pushed"] is None and second["pushed"] is not None
     both = pages(cluster, f"usage?repositories={name}/**&n=1", "repositories")
     assert [row["name"] for row in both] == [f"{name}/a", f"{name}/b"]
-    table = run(cluster, "usage", f"{name}/**").splitlines()
+    table = run(cluster, "repository", "list", f"{name}/**", "--usage").splitlines()
     assert len(table) == 4 and table[-1].startswith("(all of these)")
     assert cluster.call(1, f"{API}/usage?last=3,x").status == 400
 
@@ -132,7 +132,7 @@ def test_a_repository_gets_another_name(cluster, name):
     digest = cluster.push_image(1, old, "1.0", name)
     ann = new_user(cluster, "ann" + name, ["pull", "push"], new)
     ben = new_user(cluster, "ben" + name, ["pull", "push"], old)
-    assert new in run(cluster, "repository", "rename", old, new, "--alias-for", "30d")
+    assert new in run(cluster, "repository", "rename", old, new, "--for", "30d")
     for node in (1, 2, 3):
         for repository in (old, new):
             answer = cluster.call(node, f"/v2/{repository}/manifests/1.0", auth=ann)
@@ -143,13 +143,13 @@ def test_a_repository_gets_another_name(cluster, name):
         assert refused.status == 403 and "Warning" not in refused.headers, refused
     second = cluster.push_image(2, old, "2.0", name + "2", auth=ann)
     assert cluster.call(3, f"/v2/{new}/manifests/2.0").headers["Docker-Content-Digest"] == second
-    assert new in run(cluster, "usage", old)
-    assert new in run(cluster, "tag", "expire", f"{old}:2.0", "--in", "1h")
-    assert new in run(cluster, "tag", "expire", old, "--list")
+    assert new in run(cluster, "repository", "list", old, "--usage")
+    assert new in run(cluster, "tag", "expire", f"{old}:2.0", "--for", "1h")
+    assert new in run(cluster, "tag", "list", old, "--expiring")
     assert "no rule" in run(cluster, "retention", "why", f"{old}:2.0")
     assert cluster.call(3, f"/v2/{old}/manifests/2.0", "DELETE").status == 202
-    assert second in run(cluster, "undelete", old, "--list")
-    run(cluster, "undelete", f"{old}:2.0")
+    assert second in run(cluster, "tag", "list", old, "--deleted")
+    run(cluster, "tag", "restore", f"{old}:2.0")
     assert cluster.call(1, f"/v2/{new}/manifests/2.0").status == 200
     names = cluster.call(1, "/v2/_catalog").json()["repositories"]
     assert new in names and old not in names

@@ -14,8 +14,8 @@ from importing import Client, check_content
 from upstream import Upstream, descriptor
 
 RULES = {
-    "builds": "retention: builds\nrepositories: apps/shop/web\nkeep: {newest: 3}\n",
-    "releases": "retention: releases\nrepositories: apps/shop/api\ntags: 'v*'\nkeep: {newest: 0, versions: 2}\n",
+    "builds": "--repositories apps/shop/web --keep-newest 3",
+    "releases": "--repositories apps/shop/api --tags v* --keep-newest 0 --keep-versions 2",
 }
 
 
@@ -58,7 +58,7 @@ def test_the_first_week(fresh_cluster, tmp_path):
         signature = team.push("base", base.replace(":", "-") + ".sig", "signature")
 
         # Monday: the import says what it cannot see.
-        assert "cannot list its untagged images" in says("import", old.url, "--into", "apps")
+        assert "cannot list its untagged images" in says("image", "import", old.url, "--into", "apps")
         assert cluster.call(1, f"/v2/apps/shop/worker/manifests/{deployed}").status == 404
 
         # Tuesday: one name for the team's images and for those of others.
@@ -73,24 +73,23 @@ def test_the_first_week(fresh_cluster, tmp_path):
 
         # Wednesday: some still push to the old registry. Its disk has the rest.
         builds[13] = build(team, "shop/web", "build-13", 13)
-        last = json.loads(says("import", old.directory / "data", "--into", "apps", "-o", "json"))
+        last = json.loads(says("image", "import", old.directory / "data", "--into", "apps", "-o", "json"))
         assert (last["copied"], [row["digest"] for row in last["untagged"]], last["left_out"]) == (1, [deployed], [])
 
         # Thursday: rules, each with its dry run first.
         going = {"builds": {f"build-{n}" for n in range(1, 11)}, "releases": {"v1.9.0", "v1.9.1"}}
         everything = tags("apps/shop/web") | tags("apps/shop/api")
-        for name, text in RULES.items():
-            (tmp_path / name).write_text(text)
-            preview = json.loads(says("retention", "put", tmp_path / name, "--dry-run", "-o", "json"))
+        for name, options in RULES.items():
+            preview = json.loads(says("retention", "create", name, *options.split(), "--dry-run", "-o", "json"))
             assert {row["tag"] for row in preview["remove"]} == going[name]
         assert tags("apps/shop/web") | tags("apps/shop/api") == everything
-        for name in RULES:
-            says("retention", "put", tmp_path / name)
+        for name, options in RULES.items():
+            says("retention", "create", name, *options.split())
         says("retention", "run")
         assert tags("apps/shop/web") | tags("apps/shop/api") == everything - going["builds"] - going["releases"]
 
     # Friday: the old registry is off, and so are Docker Hub and GHCR.
-    says("gc")
+    says("gc", "run")
     staying = {"shop/web": [builds[11], builds[12], builds[13]], "shop/api": [releases["v1.10.0"], releases["v2.0.0"]],
                "shop/worker": [deployed, latest], "base": [base, signature], "shop/new": [new],
                "library/nginx": [nginx], "acme/tool": [tool]}

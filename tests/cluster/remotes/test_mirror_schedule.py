@@ -65,7 +65,7 @@ def test_a_quarantined_layer_holds_back_no_other_tag(nodes, hub, remote):
     for number in range(5):
         hub.push_index(APP, f"1.{number}", {"linux/amd64": [b"a bad base", b"%d" % number]})
     hub.push_index(APP, "2.0", {"linux/amd64": [b"a repaired base"]})
-    run(nodes, "quarantine", caisson.digest_of(b"a bad base"), "--block-pull", "--reason", "has a backdoor")
+    run(nodes, "image", "quarantine", caisson.digest_of(b"a bad base"), "--block-pull", "--reason", "has a backdoor")
     [look] = Mirror(nodes, remote=remote.name, repositories=[APP]).trouble("has a backdoor")
     assert look["trouble"].startswith("5 failures"), look
     hub.mood.fail = "close"
@@ -408,15 +408,15 @@ def test_a_stop_waits_for_no_mirror(hub, fresh_cluster, fail):
 
 def test_commands(nodes, hub, remote, tmp_path):
     path = tmp_path / "nightly.yaml"
-    path.write_text(f"mirror: nightly\nremote: {remote.name}\nrepositories: [{APP}]\n"
+    path.write_text(f"kind: mirror\nname: nightly\nremote: {remote.name}\nrepositories: [{APP}]\n"
                     "tags: {match: ['#.#'], newest: 5}\nplatforms: [linux/amd64]\nevery: 1h\nbudget: 50\n")
-    assert f"nightly mirrors {APP} from {remote.name}" in run(nodes, "mirror", "put", str(path))
+    assert "+ mirror nightly" in run(nodes, "apply", "-f", str(path))
     assert "nightly" in run(nodes, "mirror", "list")
     assert "tags newest" in run(nodes, "mirror", "show", "nightly")
     wait_until(lambda: "complete as of" in run(nodes, "mirror", "test", "nightly"), 60, "the mirror is complete")
     shown = run(nodes, "mirror", "show", "nightly", "-o", "json")
-    path.write_text(shown)
-    assert run(nodes, "mirror", "put", str(path))
+    path.write_text(run(nodes, "mirror", "show", "nightly", "-o", "yaml"))
+    assert "already match" in run(nodes, "apply", "-f", str(path))
     again = json.loads(run(nodes, "mirror", "show", "nightly", "-o", "json"))
     assert {**again, "state": None} == {**json.loads(shown), "state": None}
     remote.put(offline=True)
@@ -424,24 +424,24 @@ def test_commands(nodes, hub, remote, tmp_path):
     remote.put(offline=False)
     assert "is checking for changes" in run(nodes, "mirror", "run", "nightly")
     assert "caisson mirror delete nightly" in run(nodes, "remote", "delete", remote.name, code=4)
-    assert "removed nightly" in run(nodes, "mirror", "remove", "nightly")
+    assert "Deleted the mirror nightly" in run(nodes, "mirror", "delete", "nightly")
     assert "there is no mirror" in run(nodes, "mirror", "test", "nightly", code=1)
     hub.mood.fail = "close"
     assert remote.digest("1.0", 2)
 
 
-@pytest.mark.parametrize("text, code, words", [
-    ("remote: none\nrepositories: [web]\n", 64, "mirror: NAME"),
-    ("mirror: x\nremote: none\nrepositories: [web]\n", 1, "there is no remote none"),
-    ("mirror: x\nremote: none\n", 1, "needs repositories"),
-    ("mirror: x\nremote: none\nrepositories: [Web]\n", 1, "neither a repository nor a pattern"),
-    ("mirror: x\nremote: none\nrepositories: [web]\nevery: 1s\n", 1, "at least 5s"),
-    ("mirror: x\nremote: none\nrepositories: [web]\ntags: {latest: 5}\n", 1, "latest"),
-    ("mirror: x\nremote: none\nfollow: http://127.0.0.1:1\nrepositories: [web]\n", 1, "either a remote")])
-def test_files_that_are_refused(nodes, tmp_path, text, code, words):
+@pytest.mark.parametrize("text, words", [
+    ("remote: none\nrepositories: [web]\n", "has no name"),
+    ("name: x\nremote: none\nrepositories: [web]\n", "there is no remote none"),
+    ("name: x\nremote: none\n", "needs repositories"),
+    ("name: x\nremote: none\nrepositories: [Web]\n", "neither a repository nor a pattern"),
+    ("name: x\nremote: none\nrepositories: [web]\nevery: 1s\n", "at least 5s"),
+    ("name: x\nremote: none\nrepositories: [web]\ntags: {latest: 5}\n", "latest"),
+    ("name: x\nremote: none\nfollow: http://127.0.0.1:1\nrepositories: [web]\n", "either a remote")])
+def test_files_that_are_refused(nodes, tmp_path, text, words):
     path = tmp_path / "mirror.yaml"
-    path.write_text(text)
-    assert words in run(nodes, "mirror", "put", str(path), code=code)
+    path.write_text("kind: mirror\n" + text)
+    assert words in run(nodes, "apply", "-f", str(path), code=64)
     assert "x" not in [mirror["name"] for mirror in nodes.call(1, "/api/v1/mirrors").json()["mirrors"]]
 
 
@@ -503,7 +503,7 @@ def test_a_second_site(nodes, logins):
     assert followed[0]["known_key"] is None and followed[0]["to"] == "prod"
     assert [(one["actor"], one["comment"]) for one in followed[0]["approvals"]] == [(ann[0], "tested by hand")]
     assert nodes.call(1, f"/api/v1/signing-keys/{site}", "PUT", {"key": key}).status == 204
-    shown = run(nodes, "digest", digest)
+    shown = run(nodes, "image", "show", digest)
     assert f"approve by {ann[0]}: tested by hand" in shown and f"signed with the key of {site}" in shown
     assert f'caisson_mirror_lag_seconds{{mirror="{mirror.name}"}}' in metrics(nodes, 3)
     check_rights(nodes, mirror.name, name, promotion)
@@ -525,7 +525,8 @@ def test_quarantines_follow_to_the_second_site(nodes, logins):
                     for name, reference in ((here, "bad"), (here, bad), ("copied/web", "1"), (here, good))]
 
         def quarantine(digest):
-            return run(first, "quarantine", digest, "--block-pull", "--reason", "has a backdoor", node=1).split()[1]
+            return run(first, "image", "quarantine", digest, "--block-pull", "--reason", "has a backdoor",
+                       node=1).split()[1]
         hold = quarantine(bad)
         mirror.settle()
         wait_until(lambda: pulls() == [{403}, {403}, {403}, {200}], 30, "all nodes know")

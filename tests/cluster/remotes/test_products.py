@@ -67,7 +67,8 @@ class Old(Upstream):
     def move(self, node, path, password, code=0):
         """Imports; returns the prefix of the names here, and the output."""
         into, file = f"moved{next(numbers)}", write(node, password)
-        done = subprocess.run([caisson.BINARY, "import", self.url + path, "--into", into, "--source-user", self.user,
+        done = subprocess.run([caisson.BINARY, "image", "import", self.url + path, "--into", into,
+                               "--source-user", self.user,
                                "--source-password-file", file, "-o", "json"], env=command.environment(node, node=1),
                               capture_output=True, text=True, timeout=120, check=False)
         assert done.returncode == code, done
@@ -335,7 +336,7 @@ def test_untagged_images_that_are_refused_are_a_failure(node, old):
 @only("harbor")
 def test_another_caisson_passes_on_untagged_images_and_the_order(node, old):
     first, _ = old.move(node, "/shop", old.password)
-    said = command.run(node, "import", f"{node.url(1)}/{first}", "--map", f"{first}/**={first}-again/**",
+    said = command.run(node, "image", "import", f"{node.url(1)}/{first}", "--map", f"{first}/**={first}-again/**",
                        "--source-user", node.admin[0], "--source-password-file", write(node, node.admin[1]), node=1)
     assert "cannot list" not in said
     assert pull(node, f"{first}-again/{API}", old.untagged) == old.untagged
@@ -345,12 +346,12 @@ def test_another_caisson_passes_on_untagged_images_and_the_order(node, old):
 def test_a_remote_of_another_caisson_as_the_source(node, hub):
     """Its API knows nothing about images that nobody has pulled."""
     name = f"{Remote(node, hub).name}/library/app"
-    command.run(node, "import", f"{node.url(1)}/{name}", "--into", f"moved{next(numbers)}", "--source-user",
+    command.run(node, "image", "import", f"{node.url(1)}/{name}", "--into", f"moved{next(numbers)}", "--source-user",
                 node.admin[0], "--source-password-file", write(node, node.admin[1]), node=1)
 
 
 def test_a_registry_without_such_an_api_is_not_asked_for_each_repository(node, hub):
     for n in range(40):
         hub.repository(f"many/{n}")
-    command.run(node, "import", hub.url, "--into", f"moved{next(numbers)}", node=1)
+    command.run(node, "image", "import", hub.url, "--into", f"moved{next(numbers)}", node=1)
     assert sum("/api/v1/untagged" in seen.path for seen in hub.seen) < 20

@@ -42,11 +42,11 @@ def ask_registries(cluster, leader=None):
 def test_a_closed_remote_says_where_its_images_are(nodes, hub, run):
     remote = Remote(nodes, hub, preset="docker-hub", serves=[])
     digest, name = hub.repository(APP).tags["1.0"], remote.name
-    assert run("remote", "put", name, "--set", "direct=false", "--set", "keep.unused=90d").returncode == 0
+    assert run("remote", "update", name, "--direct", "no", "--keep-unused", "90d").returncode == 0
     settings = remote.api("").json()
     assert settings["direct"] is False and settings["keep"] == {"unused": "90d"} and settings["fresh"] == "1s"
-    for wrong in ("direct", "dirct=true", "direct=perhaps"):
-        assert run("remote", "put", name, "--set", wrong).returncode != 0
+    for wrong in ("--direct", "--dirct=yes", "--direct=perhaps"):
+        assert run("remote", "update", name, wrong).returncode == 64
     refused = remote.get("manifests/1.0", 3, repository="app")
     assert refused.status == 403 and "no stage receives" in refused.error()[1], refused
     answer = nodes.call(1, f"/api/v1/pipelines/{name}", "PUT", {"stages": [

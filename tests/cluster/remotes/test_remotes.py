@@ -352,8 +352,8 @@ def test_commands(nodes, hub, run, monkeypatch, tmp_path):
     assert run("remote", "update", name, "--fresh", "5m").returncode == 0
     shown = run("remote", "show", name, "-o", "json")
     assert '"library/**"' in shown.stdout and '"5m"' in shown.stdout, shown
-    (tmp_path / "saved.json").write_text(shown.stdout)
-    assert run("remote", "put", "-f", tmp_path / "saved.json").returncode == 0
+    (tmp_path / "saved.yaml").write_text(run("remote", "show", name, "-o", "yaml").stdout)
+    assert "already match" in run("apply", "-f", tmp_path / "saved.yaml").stdout
     assert name in run("remote", "list").stdout
     check = run("remote", "test", f"{name}/{APP}:1.0")
     assert check.returncode == 0 and "FAILED" not in check.stdout, check
@@ -365,8 +365,8 @@ def test_commands(nodes, hub, run, monkeypatch, tmp_path):
     hub.mood.fail = 503
     check = run("remote", "test", f"{name}/{APP}")
     assert check.returncode == 1 and "FAILED" in check.stdout, check
-    for command in (("freeze", name), ("freeze", name, "--lift"), ("gone", name), ("wanted", name), ("drop", name),
-                    ("remove", name)):
+    for command in (("freeze", name), ("unfreeze", name), ("tags", name, "--deleted-upstream"),
+                    ("tags", name, "--refused"), ("delete", name)):
         done = run("remote", *command)
         assert done.returncode == 0, done
     assert run("remote", "show", name).returncode != 0

@@ -209,8 +209,8 @@ def test_https_by_the_configured_ca_and_never_back_to_http(site, hub, tmp_path):
     with Upstream(tls=(tmp_path / "crt.pem", tmp_path / "key.pem")) as other:
         other.push("library/app", "1.0")
         assert "remote_ca" in site.failure(site.remote(other.url))
-        done = subprocess.run([caisson.BINARY, "import", other.url + "/library/app"], capture_output=True, text=True,
-                              env=command.environment(site.cluster, node=1), timeout=120, check=False)
+        done = subprocess.run([caisson.BINARY, "image", "import", other.url + "/library/app"], capture_output=True,
+                              text=True, env=command.environment(site.cluster, node=1), timeout=120, check=False)
         assert done.returncode != 0 and "--source-ca-file" in done.stdout + done.stderr, done
         assert other.count() == 0
 

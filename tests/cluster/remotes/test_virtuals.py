@@ -149,7 +149,7 @@ def test_helms_index_has_the_charts_that_a_pull_would_get(nodes, hub):
         assert hub.count() == 0
     reader = new_user(nodes, f"reader-{virtual.name}", ["pull"], f"{virtual.base}/**")
     assert charts(nodes, virtual.name, auth=reader) == {"shop": other}
-    command.run(nodes, "quarantine", caisson.digest_of(manifest), "--block-pull", "--reason", "a backdoor")
+    command.run(nodes, "image", "quarantine", caisson.digest_of(manifest), "--block-pull", "--reason", "a backdoor")
     assert charts(nodes, f"{virtual.name}/a") == {"shop": ours[1:]}
     virtual.put(claims={virtual.base: ["a/**"]})
     assert charts(nodes, f"{virtual.name}/a", auth=reader) == {"shop": [f"{virtual.name}/a/shop:9.0.0"]}
@@ -433,11 +433,12 @@ def test_the_command_line(nodes, hub):
     virtual = Virtual(nodes, hub=hub)
     apps, base, remote = virtual.apps, virtual.base, virtual.remotes["hub"]
     name = f"cli{virtual.name}"
-    assert "--members" in command.run(nodes, "virtual", "put", name, code=64)
-    out = command.run(nodes, "virtual", "put", name, "--members", f"{apps},{remote}", "--claims", f"{apps}=acme/**",
-                      "--push", apps)
+    assert "--member" in command.run(nodes, "virtual", "create", name, code=64)
+    out = command.run(nodes, "virtual", "create", name, "--member", apps, "--member", remote,
+                      "--claim", f"{apps}=acme/**", "--push", apps)
     assert f"{apps}, {remote}" in out
-    command.run(nodes, "virtual", "put", name, "--claims", f"{apps}=tools/*", "--members", f"{apps},{base},{remote}")
+    command.run(nodes, "virtual", "update", name, "--add-claim", f"{apps}=tools/*",
+                "--member", apps, "--member", base, "--member", remote)
     shown = command.run(nodes, "virtual", "show", name)
     assert f"{apps} claims acme/**" in shown and f"{apps} claims tools/*" in shown, shown
     assert name in command.run(nodes, "virtual", "list")
@@ -445,7 +446,7 @@ def test_the_command_line(nodes, hub):
     out = command.run(nodes, "virtual", "why", f"{name}/library/nginx")
     assert f"{name}/library/nginx is {remote}/library/nginx" in out, out
     assert "acme" in command.run(nodes, "virtual", "why", f"{name}/acme/web")
-    command.run(nodes, "virtual", "put", name, "--claims", f"{apps}=")
+    command.run(nodes, "virtual", "update", name, "--unset", f"claim={apps}")
     assert "claims" not in command.run(nodes, "virtual", "show", name)
-    assert "removed" in command.run(nodes, "virtual", "remove", name)
+    assert "Deleted" in command.run(nodes, "virtual", "delete", name)
     assert "there is no virtual" in command.run(nodes, "virtual", "show", name, code=1)

@@ -141,11 +141,12 @@ KEYS = """keys:
       qq5bXI4dTtiQXyO0rCkzjmzTBguMGp9c1zbp8NbOJQXLLTSoXk2dFZddpQ==
       -----END PUBLIC KEY-----
 """
-PIPELINE = """pipeline: shop
+PIPELINE = """kind: pipeline
+name: shop
 stages:
-- {{name: dev, repos: "dev/shop/*", write: open}}
+- {{name: dev, repositories: "dev/shop/*", write: open}}
 - name: prod
-  repos: prod/shop/*
+  repositories: prod/shop/*
   write: promotion-only
   from: dev
   gates:
@@ -154,34 +155,34 @@ stages:
 
 
 @pytest.mark.parametrize("text, words", [
-    ("", "the file is empty"), ("# later\n", "the file is empty"),
-    ("pipeline: shop\npipeline: shop\n", "line 2"), ("pipeline: shop\n---\npipeline: shop\n", "line 3"),
-    (PIPELINE.format(gate="size, maxImages: 1GiB"), "did you mean maxImage?")])
+    ("", "is empty"), ("# later\n", "is empty"),
+    ("name: shop\nname: shop\n", "line 2"), ("---\n".join([PIPELINE.format(gate="soak, min: 1h")] * 2), "twice"),
+    (PIPELINE.format(gate="size, max_images: 1GiB"), "did you mean max_image?")])
 def test_files_that_are_refused(run, tmp_path, text, words):
     path = tmp_path / "shop.yaml"
     path.write_text(text)
-    done = run("policy", "lint", "-f", path)
-    assert done.returncode in (2, 64) and words in done.stderr, done
+    done = run("config", "lint", "-f", path)
+    assert done.returncode == 64 and words in done.stderr, done
 
 
 def test_a_pipeline_as_json_dumps_writes_it(run, tmp_path):
     question = {"id": "go", "text": "ship it? \U0001f680", "answer": "yes"}
     gate = {"id": "ask", "type": "checklist", "questions": [question]}
-    pipeline = {"pipeline": "shop", "stages": [
-        {"name": "dev", "repos": "dev/shop/*", "write": "open"},
-        {"name": "prod", "repos": "prod/shop/*", "write": "promotion-only", "from": "dev", "gates": [gate]}]}
+    pipeline = {"kind": "pipeline", "name": "shop", "stages": [
+        {"name": "dev", "repositories": "dev/shop/*", "write": "open"},
+        {"name": "prod", "repositories": "prod/shop/*", "write": "promotion-only", "from": "dev", "gates": [gate]}]}
     path = pathlib.Path(tmp_path / "shop.json")
     path.write_text(json.dumps(pipeline, indent=1))
     assert "\\ud83d" in path.read_text()
-    done = run("policy", "lint", "-f", path)
+    done = run("config", "lint", "-f", path)
     assert done.returncode == 0, done
 
 
 def test_a_condition_in_yaml_compares_numbers(run, tmp_path):
     """The gate's message shows the value's type: 0.75 is a number, and True is not."""
     path = tmp_path / "shop.yaml"
-    gate = "attestation, predicateType: 'https://x.example/y', conditions: [{{pointer: /a, op: '>=', value: {}}}]"
-    for value, code in (("0.75", 0), ("-1", 0), ("1e3", 0), ("True", 2), ("~", 2), ("[1]", 2)):
+    gate = "attestation, predicate_type: 'https://x.example/y', conditions: [{{pointer: /a, op: '>=', value: {}}}]"
+    for value, code in (("0.75", 0), ("-1", 0), ("1e3", 0), ("True", 64), ("~", 64), ("[1]", 64)):
         path.write_text(PIPELINE.format(gate=gate.format(value)) + KEYS)
-        done = run("policy", "lint", "-f", path)
+        done = run("config", "lint", "-f", path)
         assert done.returncode == code, (value, done)

@@ -86,7 +86,7 @@ def test_an_upload_outlives_its_credentials(service, bucket, fresh_cluster, tmp_
     assert bucket.get(key) == data and service.token.startswith("second")
     assert all(key in asked for _, asked, _ in bucket.proxy.seen if digest[7:] in asked), "it began anew"
 
-    buckets.must(cluster, "backup", "create", "--to", tmp_path / "backup")
+    buckets.must(cluster, "backup", "create", tmp_path / "backup")
     files = [path for top in (tmp_path / "backup", cluster.dir) for path in top.rglob("*") if path.is_file()]
     texts = [cluster.call(1, path).body for path in ("/api/v1/bucket", "/api/v1/cluster", "/metrics")]
     for text in texts + [path.read_bytes() for path in files if path.stat().st_size < 32 << 20]:

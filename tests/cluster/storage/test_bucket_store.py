@@ -27,7 +27,7 @@ def test_store_is_set_exported_and_refused_without_room(bucket, fresh_cluster, t
     assert patterns() == wanted
     assert [row.split()[-1] for row in must(cluster, "replication", "list").splitlines()[:3]] == [
         "STORE", "disk", "bucket"]
-    must(cluster, "config", "export", tmp_path / "settings")
+    must(cluster, "config", "export", "--to", tmp_path / "settings")
     must(cluster, "replication", "update", "cold/**", "--store", "disk")
     assert "store" not in patterns()[0]
     must(cluster, "apply", "-f", tmp_path / "settings", "--yes")

@@ -278,7 +278,7 @@ def test_what_keeps_it_and_what_would_go(collecting, run, tmp_path):
                        "the untagged manifest is collected")
     assert cluster.call(1, f"/v2/gc-why/a/manifests/{digest}").status == 404
     caisson.wait_until(lambda: why(cluster, 2, layer).status == 404, 60, "and its layer")
-    assert caisson_says("gc", "--dry-run").returncode == 0
+    assert caisson_says("gc", "run", "--dry-run").returncode == 0
     assert cluster.call(1, "/api/v1/gc/settings", "DELETE").status == 204
 
 

@@ -208,7 +208,7 @@ def test_a_damaged_copy_does_not_pass_for_proven(cluster, run):
                              "items": [{"repo": "proven-dev/web", "tag": "1.0"}]})
 
     def verify(*options):
-        return run("verify-copies", "--copies", "3", *options, "--server", cluster.url(3), "--user",
+        return run("image", "verify", "--copies", "3", *options, "--server", cluster.url(3), "--user",
                    "admin", f"proven-dev/web@{digest}",
                    env={"CAISSON_PASSWORD": cluster.admin[1], "PATH": "/usr/bin"}, timeout=60)
 

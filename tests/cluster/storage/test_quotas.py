@@ -259,19 +259,19 @@ def test_unfinished_uploads_are_listed_and_canceled(cluster, run):
         assert {mine["Docker-Upload-UUID"], others["Docker-Upload-UUID"]} <= set(listed(node, cluster.admin))
 
     def says(auth, *arguments):
-        return run("uploads", *arguments, "--server", cluster.url(3), "--user", auth[0],
+        return run("upload", *arguments, "--server", cluster.url(3), "--user", auth[0],
                    env={"CAISSON_PASSWORD": auth[1], "PATH": "/usr/bin:/bin"})
 
-    shown = says(person, "-o", "json")
+    shown = says(person, "list", "-o", "json")
     assert list(listed(3, person)) == [one["id"] for one in json.loads(shown.stdout)["uploads"]], shown
-    assert "room-mine/1" in says(person).stdout
-    refused = says(person, "cancel", others["Docker-Upload-UUID"])
+    assert "room-mine/1" in says(person, "list").stdout
+    refused = says(person, "delete", others["Docker-Upload-UUID"])
     assert refused.returncode == 1 and "no such upload" in refused.stderr, refused
-    assert says(person, "cancel", "everything").returncode == 64
-    assert says(person, "cancel", mine["Docker-Upload-UUID"]).returncode == 0
+    assert says(person, "delete", "everything").returncode == 64
+    assert says(person, "delete", mine["Docker-Upload-UUID"]).returncode == 0
     assert cluster.call(1, path, "PATCH", b"x", auth=person).status == 404
     assert listed(2, person) == {}
-    assert says(cluster.admin, "cancel", others["Docker-Upload-UUID"]).returncode == 0
+    assert says(cluster.admin, "delete", others["Docker-Upload-UUID"]).returncode == 0
     assert others["Docker-Upload-UUID"] not in listed(1, cluster.admin)
 
 

@@ -19,8 +19,9 @@ def test_a_rule_removes_what_it_does_not_keep(cluster, tmp_path):
         place.push(*(f"b{i}" for i in range(8)))
         place.push("release")
         rule = tmp_path / "builds.yaml"
-        rule.write_text(f"retention: {place.name}\nrepositories: {place.name}/**\ntags: b*\nkeep:\n  newest: 5\n")
-        assert "removes 3 tags" in command.run(cluster, "retention", "put", str(rule))
+        rule.write_text(f"kind: retention\nname: {place.name}\nrepositories: {place.name}/**\ntags: b*\n"
+                        "keep:\n  newest: 5\n")
+        assert "3 tags will be removed" in command.run(cluster, "apply", "-f", str(rule))
         assert place.name in command.run(cluster, "retention", "list")
         expected = ["b3", "b4", "b5", "b6", "b7", "release"]
         assert wait_until(lambda: place.tags() == expected, 60, "the rule is in force by itself")
@@ -44,7 +45,7 @@ def test_a_dry_run_lists_what_a_run_removes(cluster):
         assert place.tags() == ["3", "4"]
 
 
-def test_a_rule_can_be_tried_before_it_is_in_force(cluster, tmp_path):
+def test_a_rule_can_be_tried_before_it_is_in_force(cluster):
     with Retained(cluster) as place:
         tags = ["1.0.0", "1.1.0", "1.2.0", "4815162", "a1b2c3d", "latest", "pr-1"]
         place.push(*tags)
@@ -55,8 +56,8 @@ def test_a_rule_can_be_tried_before_it_is_in_force(cluster, tmp_path):
         expect(cluster.call(1, exempt, "PUT", {"repositories": names, "tags": ["pr-*"], "keep": {"all": True}}), 200)
         try:
             draft = {"retention": place.name, "repositories": names, "keep": {"versions": 2}}
-            (tmp_path / "rule.yaml").write_text(json.dumps(draft))
-            shown = command.run(cluster, "retention", "put", str(tmp_path / "rule.yaml"), "--dry-run")
+            shown = command.run(cluster, "retention", "update", place.name, "--unset", "keep-all",
+                                "--keep-versions", "2", "--dry-run")
             assert f"2 of them by {place.name}" in shown
             assert f"{place.web}:4815162 is not a version, and is kept" in shown
             assert f"{place.web}:latest is not a version, and is kept" in shown
@@ -93,22 +94,23 @@ def test_many_rules_are_previewed_in_one_request(cluster, tmp_path):
         for wrong in ([], drafts[0], drafts[:1] * 101, [*drafts, 7]):
             expect(cluster.call(1, path, "POST", {"retention": wrong}), 400)
 
-        (tmp_path / "retention.yaml").write_text(json.dumps({"retention": drafts}))
-        shown = command.run(cluster, "config", "apply", str(tmp_path), "--dry-run")
+        (tmp_path / "retention.yaml").write_text("\n---\n".join(
+            json.dumps({"kind": "retention", "name": draft.pop("retention"), **draft}) for draft in drafts))
+        shown = command.run(cluster, "apply", "-f", str(tmp_path), "--dry-run")
         assert f"rule {place.name}-1, 2 tags will be removed: {place.web}:1, {place.web}:2" in shown
         assert f"rule {place.name}-2, 1 tag will be removed: {place.web}:1" in shown
         assert f"{place.name}-1x removes cannot be shown in advance: no pipeline has a stage prdo" in shown
 
 
-def test_files_of_settings_take_a_rule_as_put_does(cluster, tmp_path):
+def test_files_of_settings_take_one_value_for_a_list(cluster, tmp_path):
     with Retained(cluster) as place:
         (tmp_path / "retention.yaml").write_text(
-            f"retention:\n- retention: {place.name}\n  repositories: {place.name}/**\n  tags: pr-*\n"
-            "  kinds: chart\n  keep: {images: 3}\n")
-        command.run(cluster, "config", "apply", str(tmp_path))
+            f"kind: retention\nname: {place.name}\nrepositories: {place.name}/**\ntags: pr-*\n"
+            "kinds: chart\nkeep: {images: 3}\n")
+        command.run(cluster, "apply", "-f", str(tmp_path))
         rule = expect_json(cluster.call(2, f"{API}/retention/{place.name}"))
         assert (rule["tags"], rule["kinds"], rule["keep"]) == (["pr-*"], ["chart"], {"images": 3})
-        assert place.name not in command.run(cluster, "config", "apply", str(tmp_path))
+        assert place.name not in command.run(cluster, "apply", "-f", str(tmp_path))
 
 
 def test_a_rule_that_keeps_nothing_is_refused(cluster):
@@ -203,13 +205,13 @@ def ends(cluster, repository):
 def test_a_tag_ends_by_itself(cluster):
     with Retained(cluster) as place:
         place.push("pr-1", "pr-2", "pr-3")
-        assert "expires at" in command.run(cluster, "tag", "expire", f"{place.web}:pr-1", "--in", "1s")
-        command.run(cluster, "tag", "expire", f"{place.web}:pr-2", "--in", "2w")
-        command.run(cluster, "tag", "expire", f"{place.web}:pr-3", "--in", "14d")
+        assert "expires at" in command.run(cluster, "tag", "expire", f"{place.web}:pr-1", "--for", "1s")
+        command.run(cluster, "tag", "expire", f"{place.web}:pr-2", "--for", "2w")
+        command.run(cluster, "tag", "expire", f"{place.web}:pr-3", "--for", "14d")
         command.run(cluster, "tag", "expire", f"{place.web}:pr-3", "--never")
         assert wait_until(lambda: place.tags() == ["pr-2", "pr-3"], 30, "the tag has ended")
         assert list(ends(cluster, place.web)) == ["pr-2"]
-        assert "pr-2" in command.run(cluster, "tag", "expire", place.web, "--list")
+        assert "pr-2" in command.run(cluster, "tag", "list", place.web, "--expiring")
 
 
 def test_builds_say_when_their_tags_end(cluster):
@@ -267,7 +269,7 @@ def test_a_promotion_lifts_the_end(cluster):
     name = new_pipeline(cluster, [])
     web = f"dev/{name}/web"
     cluster.push_image(1, web, "pr-1", name)
-    command.run(cluster, "tag", "expire", f"{web}:pr-1", "--in", "1h")
+    command.run(cluster, "tag", "expire", f"{web}:pr-1", "--for", "1h")
     command.run(cluster, "promote", f"{web}:pr-1", "--to", "test")
     assert ends(cluster, web) == {}
 
@@ -282,11 +284,11 @@ def test_what_was_deleted_comes_back(cluster):
         for node, reference in ((1, "1.0"), (2, two), (1, "3.0"), (1, three)):
             expect(cluster.call(node, f"/v2/{place.web}/manifests/{reference}", "DELETE"), 202)
         assert place.tags() == []
-        listed = command.run(cluster, "undelete", place.web, "--list")
+        listed = command.run(cluster, "tag", "list", place.web, "--deleted")
         assert [listed.count(digest) for digest in (one, two, three, four)] == [1] * 4, listed
         assert listed.count("(untagged)") == 1, listed
-        command.run(cluster, "undelete", f"{place.web}:1.0")
-        command.run(cluster, "undelete", f"{place.web}@{two}")
+        command.run(cluster, "tag", "restore", f"{place.web}:1.0")
+        command.run(cluster, "tag", "restore", f"{place.web}@{two}")
         assert place.tags() == ["1.0", "2.0"]
         layer = digest_of(cluster.image(f"{place.name}2.0")[1])
         assert cluster.call(3, f"/v2/{place.web}/blobs/{layer}").status == 200
@@ -297,7 +299,7 @@ def test_a_repository_comes_back_as_a_whole(cluster):
         for digest in place.push("1.0", "2.0", "3.0"):
             expect(cluster.call(1, f"/v2/{place.web}/manifests/{digest}", "DELETE"), 202)
         assert cluster.call(2, f"/v2/{place.web}/tags/list").status in (200, 404)
-        command.run(cluster, "undelete", place.web)
+        command.run(cluster, "tag", "restore", place.web)
         assert place.tags() == ["1.0", "2.0", "3.0"]
 
 
@@ -308,7 +310,7 @@ def test_what_a_rule_removed_comes_back(cluster):
         place.sweep()
         assert place.tags() == ["2.0"]
         expect(cluster.call(1, f"{API}/retention/{place.name}", "DELETE"), 204)
-        command.run(cluster, "undelete", f"{place.web}:1.0")
+        command.run(cluster, "tag", "restore", f"{place.web}:1.0")
         assert place.tags() == ["1.0", "2.0"]
 
 

@@ -78,7 +78,7 @@ def test_growth__one_machine_becomes_three(made):
     # One of three gets another address.
     new = str(them.network.net[102])
     them.run(2, f"ip addr del {them.host(2)}/24 dev eth0 && ip addr add {new}/24 dev eth0")
-    assert new in them.run(2, "caisson cluster move").stdout
+    assert new in them.run(2, "caisson node move").stdout
     them.urls[1] = f"http://{new}:5000"
     caisson.wait_until(them.is_whole, 60, f"three voters\n{them.logs()}")
     caisson.wait_until(lambda: them.host(2) not in str(them.status(1)["members"]), 30, "its new address everywhere")
@@ -188,7 +188,7 @@ def test_growth__machines_that_are_known_by_name(made):
     for node in them.all():  # Its connections to the address that was last may still be open, for seconds.
         caisson.wait_until(lambda node=node: them.call(node, "/v2/team/app/tags/list").status == 200, 20, "an answer")
         check_all(them, node, digests)
-    assert "host-2.test" in them.run(2, "caisson cluster move").stdout  # Not needed, and it harms nothing.
+    assert "host-2.test" in them.run(2, "caisson node move").stdout  # Not needed, and it harms nothing.
     caisson.wait_until(them.is_whole, 60, f"three voters\n{them.logs()}")
 
 

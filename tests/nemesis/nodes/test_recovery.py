@@ -69,7 +69,7 @@ def test_recovery__all_is_there_and_others_join(nodes):
     cluster.kill(1)
 
     before = identity(cluster, 1)
-    code, told, errors = recover(cluster, 1, "--check")
+    code, told, errors = recover(cluster, 1, "--dry-run")
     assert code == 0 and "Nothing was changed" in told, (told, errors)
     assert identity(cluster, 1) == before and not (cluster.data_dir(1) / "recovery").exists()
     code, told, errors = recover(cluster, 1)

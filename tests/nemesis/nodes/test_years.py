@@ -175,7 +175,7 @@ def test_days__what_is_late_causes_its_alert(nodes, tmp_path, directory):
             return cluster.call(1, "/api/v1/directories").json()["directories"][0]["state"] != "answers"
         caisson.wait_until(is_silent, 60, "its people cannot be looked up")
         cluster.push_blob(1, "late/app", b"nobody needs it")
-        done = subprocess.run([caisson.BINARY, "backup", "create", "--to", tmp_path / "backup"], check=False,
+        done = subprocess.run([caisson.BINARY, "backup", "create", tmp_path / "backup"], check=False,
                               env=environment(cluster, node=1), capture_output=True, text=True, timeout=120)
         assert done.returncode == 0, done
         set_days(path, days)

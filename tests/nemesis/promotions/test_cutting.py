@@ -46,7 +46,7 @@ def test_what_was_cut_is_said_and_the_rest_works(nodes, tmp_path):
     says("gc", "update", "--lease", "1s", "--force")
     says("gc", "update", "--untagged", "1s", "--force")
     caisson.wait_until(lambda: are_collected(cluster, releases[:4]), 120, "the old images are collected")
-    receipt = says("receipt", releases[4][1])
+    receipt = says("promotion", "receipt", releases[4][1])
 
     # A clock that jumps cuts nothing for a day.
     says("retention", "run")  # It ends once the node watches its clock.
@@ -69,31 +69,32 @@ def test_what_was_cut_is_said_and_the_rest_works(nodes, tmp_path):
     assert cluster.call(1, f"{TRAIL}?after={copy[-1]['number']}").json()["entries"] == trail["entries"]
     missed = cluster.call(1, f"{TRAIL}?after=1")
     assert missed.status == 404 and b"were deleted from the audit trail" in missed.body, missed
-    assert "were removed from the audit trail" in says("audit")
-    assert "were removed from the audit trail" in says("audit", "--since", "2020-01-01T00:00:00Z", code=1)
+    assert "were removed from the audit trail" in says("audit", "list")
+    assert "were removed from the audit trail" in says("audit", "list", "--since", "2020-01-01T00:00:00Z", code=1)
     assert "cut" not in cluster.call(1, f"{TRAIL}?since=30d").json()
 
     prod = ("prod", "--pipeline", "shop")
-    assert [row["revision"] for row in json.loads(says("history", *prod, "-o", "json"))["revisions"]] == [6, 5, 4]
-    assert "have been removed from the history" in says("history", *prod)
+    revisions = json.loads(says("stage", "history", *prod, "-o", "json"))["revisions"]
+    assert [row["revision"] for row in revisions] == [6, 5, 4]
+    assert "have been removed from the history" in says("stage", "history", *prod)
     assert "have been removed from the history" in says("tag", "history", "prod/web:stable")
     assert "revisions 1 to 3, removed from the history" in says("stage", "report", *prod, "--since", "60d", code=2)
     assert "complete, 0 releases" in says("stage", "report", *prod, "--since", "30d")
-    for view in ("env", "lock"):
-        assert "was removed from the history" in says(view, *prod, "--revision", "2", code=1)
-        assert "no longer known" in says(view, *prod, "--revision", "4", code=1)
-    assert releases[4][0] in says("lock", *prod, "--revision", "5")
-    assert says("receipt", releases[4][1]) == receipt
+    for view in ("show", "lockfile"):
+        assert "was removed from the history" in says("stage", view, *prod, "--revision", "2", code=1)
+        assert "no longer known" in says("stage", view, *prod, "--revision", "4", code=1)
+    assert releases[4][0] in says("stage", "lockfile", *prod, "--revision", "5")
+    assert says("promotion", "receipt", releases[4][1]) == receipt
     assert "cannot be rolled back" in says("rollback", *prod, "--to-revision", "4", "--reason", "bad", code=1)
     says("rollback", *prod, "--to-revision", "5", "--reason", "bad")
-    assert releases[4][0] in says("lock", *prod)
+    assert releases[4][0] in says("stage", "lockfile", *prod)
 
     guarded = {**PIPELINE, "changes": {"users": ["admin", "ann"], "min": 2}}
     assert cluster.call(1, "/api/v1/users/ann", "PUT", {"password": "a long password of ann"}).status == 201
     assert cluster.call(1, "/api/v1/pipelines/shop", "PUT", guarded).status == 200
     says("gc", "update", "--audit", "forever")
     says("gc", "update", "--audit", "90d", code=3)
-    assert "90d" in says("pipeline", "change", "shop") and "audit trail: forever" in says("gc", "show")
+    assert "90d" in says("pipeline", "show", "shop", "--pending") and "audit trail: forever" in says("gc", "show")
     command.run(cluster, "pipeline", "approve", "shop", auth=("ann", "a long password of ann"), node=1)
     assert cluster.call(1, f"{TRAIL}?object=history%20audit").json()["entries"][-1]["after"] == {
         "milliseconds": 90 * 86400 * 1000}
@@ -140,5 +141,5 @@ def test_all_members_cut_alike_also_one_that_was_away(nodes, tmp_path):
     for node in (1, 2, 3):
         assert cluster.call(node, f"/api/v1/promotions/{releases[0][1]}").status == 404
         assert cluster.call(node, TRAIL).json()["cut"] == cluster.call(1, TRAIL).json()["cut"]
-        locked = command.run(cluster, "lock", "prod", "--pipeline", "shop", "--revision", "4", node=node)
+        locked = command.run(cluster, "stage", "lockfile", "prod", "--pipeline", "shop", "--revision", "4", node=node)
         assert releases[3][0] in locked

@@ -194,12 +194,12 @@ def test_full__an_import_says_so_and_goes_on_when_there_is_room(on_disks):
         wanted = {name: hub.push(name, "1", [os.urandom(MIB)]) for name in ("a", "b", "c")}
         disks[1].fill(MARK // 4)
         caisson.wait_until(lambda: start_upload(cluster, 1).status == 507, 20, "no uploads")
-        said = command.run(cluster, "import", hub.url, "--into", "moved", code=1, node=1)
+        said = command.run(cluster, "image", "import", hub.url, "--into", "moved", code=1, node=1)
         assert "is not accepting uploads" in said, said
         assert cluster.call(1, "/v2/_catalog").json()["repositories"] == []
         disks[1].free()
         uploads_begin_at(cluster, 1, True)
-        command.run(cluster, "import", hub.url, "--into", "moved", node=1)
+        command.run(cluster, "image", "import", hub.url, "--into", "moved", node=1)
         for name, digest in wanted.items():
             assert cluster.call(1, f"/v2/moved/{name}/manifests/1").headers["Docker-Content-Digest"] == digest
 

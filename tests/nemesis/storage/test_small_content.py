@@ -68,7 +68,7 @@ def check_served(cluster, work, blobs):
 
 def check_backup(cluster, blobs, directory):
     place = directory / "backup"
-    command.run(cluster, "backup", "create", "--to", place)
+    command.run(cluster, "backup", "create", place)
     assert blobs.items() <= files(place).items()
     # The backup's catalog has the bytes, too: a restore does not miss this file.
     spare = min(blobs)

@@ -36,7 +36,7 @@ class Actor:
                 self.week.counts[name] += 1
 
     def settings(self, rng):
-        """Returns its part of the document for `caisson config apply`. Is called from another thread."""
+        """Returns its documents for `caisson apply`, by kind. Is called from another thread."""
         return {}
 
     def kept(self):

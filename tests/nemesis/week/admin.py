@@ -14,13 +14,16 @@ LISTS = ("usage", "board?pipeline=shop", "search?q=t1", "repositories?order=newe
 
 
 def apply_settings(week, rng):
-    document = {"leases": [{"lease": f"{world.LEASE}s"}]}
+    documents = [{"kind": "gc", "lease": f"{world.LEASE}s"}]
+    kinds = {"gc"}
     for actor in week.actors:
         for kind, entries in actor.settings(rng).items():
-            document[kind] = document.get(kind, []) + entries
-    folder = week.file("settings/all.yaml", document).parent
-    week.cli("config", "apply", "-f", folder, "--prune")
-    week.cli("config", "diff", "-f", folder, "--prune")
+            kinds.add(kind)  # It is pruned even if it has no entries.
+            documents += [{"kind": kind, **entry} for entry in entries]
+    folder = week.file("settings/all.yaml", *documents).parent
+    options = ["-f", folder, "--prune", *(f"--kind={kind}" for kind in sorted(kinds))]
+    week.cli("apply", *options)
+    week.cli("config", "diff", *options)
 
 
 class Restored:
@@ -93,7 +96,7 @@ class Admin(Actor):
             return set().union(*(actor.kept() for actor in self.week.actors))
         storage.keep_deleted(self.week, "1h")  # The restored cluster reads the same objects.
         backups, before = self.week.cluster.dir / "backups", kept()
-        self.week.cli("backup", "create", "--to", backups, "--keep", 2)
+        self.week.cli("backup", "create", backups, "--keep", 2)
         needed = before & kept()
         assert (done := self.week.try_cli("backup", "verify", backups)).returncode == 0, done
         restored = Restored(self.week, backups)

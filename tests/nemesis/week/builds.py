@@ -16,11 +16,11 @@ class Builds(Actor):
 
     def settings(self, rng):
         mirror = {"name": "base", "remote": "hub", "repositories": ["library/u0"], "every": "1h"}
-        return {"caches": [{"repositories": "cache/**", "max_bytes": rng.choice([400_000, 800_000])}],
-                "remotes": [{"name": "hub", "upstream": self.hub.url, "fresh": "1s",
-                             "keep": {"bytes": rng.choice([300_000, 600_000])}}],
-                "mirrors": [mirror] * rng.randrange(2),
-                "virtuals": [{"name": "all", "members": ["apps", "hub"], "push": "apps"}]}
+        return {"cache": [{"name": "cache/**", "max_bytes": rng.choice([400_000, 800_000])}],
+                "remote": [{"name": "hub", "upstream": self.hub.url, "fresh": "1s",
+                            "keep": {"bytes": rng.choice([300_000, 600_000])}}],
+                "mirror": [mirror] * rng.randrange(2),
+                "virtual": [{"name": "all", "members": ["apps", "hub"], "push": "apps"}]}
 
     def some_cache(self):
         return f"cache/c{self.rng.randrange(3)}", f"b{self.rng.randrange(6)}"

@@ -17,7 +17,7 @@ class People(Actor):
         self.intruders = []  # Accounts that must never exist.
 
     def settings(self, rng):
-        return {"groups": [{"name": f"g{rng.randrange(5)}", "members": ["admin"]}]}
+        return {"group": [{"name": f"g{rng.randrange(5)}", "members": ["admin"]}]}
 
     @operation(1)
     def remove_during_a_request(self):

@@ -14,10 +14,10 @@ STAGE = "--pipeline", "shop"
 
 def pipeline(top=""):
     def stage(name, **more):
-        return {"name": name, "repos": f"{top}{name}/shop/*", "write": "promotion-only", **more}
-    return {"pipeline": "shop", "stages": [
-        stage("dev", write="open"), stage("test", tags={"keepRevisions": 1}, **{"from": "dev"}),
-        stage("prod", tags={"keepRevisions": 3}, rollback={"gates": []}, **{"from": "test"},
+        return {"name": name, "repositories": f"{top}{name}/shop/*", "write": "promotion-only", **more}
+    return {"kind": "pipeline", "name": "shop", "stages": [
+        stage("dev", write="open"), stage("test", tags={"keep_revisions": 1}, **{"from": "dev"}),
+        stage("prod", tags={"keep_revisions": 3}, rollback={"gates": []}, **{"from": "test"},
               gates=[{"id": "e2e", "type": "status", "contexts": [{"name": "e2e", "reporter": "admin"}]}])]}
 
 
@@ -33,8 +33,8 @@ class Shop(Actor):
     def settings(self, rng):
         undo = f"{world.LEASE}s"
         return {"retention": [
-            {"retention": "dev", "repositories": ["dev/**"], "keep": {"newest": rng.choice([3, 4])}, "undo": undo},
-            {"retention": "stages", "repositories": ["**"], "stages": ["test", "prod"], "keep": {"newest": 2},
+            {"name": "dev", "repositories": ["dev/**"], "keep": {"newest": rng.choice([3, 4])}, "undo": undo},
+            {"name": "stages", "repositories": ["**"], "stages": ["test", "prod"], "keep": {"newest": 2},
              "undo": undo}]}
 
     def kept(self):
@@ -101,7 +101,7 @@ class Shop(Actor):
             return False
         app, entry, identifier = asked
         self.pull_stable()  # The gate has not passed yet.
-        self.week.cli("status-check", entry[1].digest, "--context", "e2e", "--state", "success")
+        self.week.cli("check", "create", entry[1].digest, "--context", "e2e", "--state", "success")
         revision = self.committed(identifier)["revision"]
         self.entered["prod", app].append(entry)
         self.stable[app] = entry[1]
@@ -118,11 +118,11 @@ class Shop(Actor):
         only = ()
         if self.rng.random() < 0.5:
             apps = [self.rng.choice(apps)]
-            only = "--image", f"prod/shop/{apps[0]}"
+            only = "--repository", f"prod/shop/{apps[0]}"
         for app in APPS:  # What retention has to keep changes with the rollback.
             self.entered["test", app], self.entered["prod", app] = [], []
-        said = self.week.cli("rollback", "prod", *STAGE, "--to-revision", revision, *only, "--key", f"k{self.n}",
-                             "-o", "json")
+        said = self.week.cli("rollback", "prod", *STAGE, "--to-revision", revision, *only,
+                             "--idempotency-key", f"k{self.n}", "-o", "json")
         self.stable |= {app: then[app] for app in apps}
         self.revisions.append((self.committed(json.loads(said)["id"])["revision"], dict(self.stable)))
         self.entered["dev", APPS[0]], self.entered["dev", APPS[1]] = [], []  # Their checks have passed already.

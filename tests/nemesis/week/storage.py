@@ -55,7 +55,7 @@ class Storage(Actor):
         week.bucket.give_to(week.cluster, "--keep-deleted", "0s")
 
     def settings(self, rng):
-        return {"copies": [{"repositories": f"{top}/**", "copies": 3, "store": store} for top, store in STORES.items()]}
+        return {"replication": [{"name": f"{top}/**", "copies": 3, "store": store} for top, store in STORES.items()]}
 
     @operation(2)
     def outage(self):

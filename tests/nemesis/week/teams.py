@@ -24,9 +24,9 @@ class Team(Actor):
         self.repositories = [Repository(f"{prefix}/{self.name}-{i}") for i, prefix in enumerate(prefixes * 2)]
 
     def settings(self, rng):
-        wide = {"repositories": rng.choice(["**", "*/**", "apps/**", "dev/**"]), "max_bytes": 10**9}
-        tight = {"repositories": "team/**", "max_bytes": rng.choice([3_000_000, 30_000_000]), "max_tags": 500}
-        return {"quotas": [wide, tight]} if "apps" in self.prefixes else {}
+        wide = {"name": rng.choice(["**", "*/**", "apps/**", "dev/**"]), "max_bytes": 10**9}
+        tight = {"name": "team/**", "max_bytes": rng.choice([3_000_000, 30_000_000]), "max_tags": 500}
+        return {"quota": [wide, tight]} if "apps" in self.prefixes else {}
 
     def kept(self):
         return {(one.name, image.digest, since) for one in self.repositories for image, since in [*one.images.items()]}

@@ -99,9 +99,9 @@ class World:
             time.sleep(1)
         return done.stdout
 
-    def file(self, name, document):
-        """Writes JSON, which is YAML too, into the cluster's directory; returns the path."""
+    def file(self, name, *documents):
+        """Writes YAML documents into the cluster's directory; returns the path."""
         path = self.cluster.dir / name
         path.parent.mkdir(exist_ok=True)
-        path.write_text(json.dumps(document))
+        path.write_text("\n---\n".join(map(json.dumps, documents)))
         return path

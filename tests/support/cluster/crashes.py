@@ -200,7 +200,7 @@ class History:
         return self
 
     def node(self, pid):
-        """Also knows a node that `caisson drill` started, of which there is only the process id."""
+        """Also knows a node that `caisson drill run` started, of which there is only the process id."""
         if pid not in self.nodes:
             node = Node(f"process {pid} of {self.directory}", pid, None,
                         lambda: None if node.proc("cmdline") else UNKNOWN)

@@ -33,8 +33,8 @@ class Client:
 
 
 def import_json(cluster, *arguments, code=0):
-    """Returns the output of `caisson import ... -o json`."""
-    done = subprocess.run([caisson.BINARY, "import", *map(str, arguments), "-o", "json"],
+    """Returns the output of `caisson image import ... -o json`."""
+    done = subprocess.run([caisson.BINARY, "image", "import", *map(str, arguments), "-o", "json"],
                           env=command.environment(cluster), capture_output=True, text=True, timeout=120, check=False)
     assert done.returncode == code, (arguments, done)
     return json.loads(done.stdout) if done.stdout else done.stderr
@@ -57,7 +57,7 @@ def check_content(cluster, repository, reference):
 
 
 def bring(cluster, *arguments, code=0):
-    return command.run(cluster, "import", *map(str, arguments), code=code)
+    return command.run(cluster, "image", "import", *map(str, arguments), code=code)
 
 
 def get(cluster, repository, reference):

@@ -1,4 +1,5 @@
 """Creates pipelines and their approvers, and asks for promotions."""
+import re
 import uuid
 
 import command
@@ -28,6 +29,18 @@ def stages(name, gates, test=None, prod=None):
         {"name": "test", "repos": f"test/{name}/*", "write": "promotion-only", "from": "dev", **(test or {})},
         {"name": "prod", "repos": f"prod/{name}/*", "write": "promotion-only", "from": "test",
          "gates": list(gates), **(prod or {})}]}
+
+
+def as_file(document):
+    """Returns a pipeline of the API in the form that a settings file has. It rewrites every key, so the names that a
+    test chooses for groups and keys must be in lower case."""
+    def rewritten(value):
+        if isinstance(value, dict):
+            return {names.get(key) or re.sub("[A-Z]", r"_\g<0>", key).lower(): rewritten(value[key]) for key in value}
+        return [rewritten(one) for one in value] if isinstance(value, list) else value
+
+    names = {"pipeline": "name", "repos": "repositories"}
+    return {"kind": "pipeline", **rewritten(document)}
 
 
 def put_pipeline(cluster, document):

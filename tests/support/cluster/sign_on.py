@@ -46,7 +46,7 @@ class Place:
         return self.call(node, address.removeprefix(self.cluster.url(1)), **cookie)
 
     def check_trials(self):
-        """Asserts that the trial of `access test` and `doctor` passes the right secret, and only that."""
+        """Asserts that the trial of `issuer test` and `doctor` passes the right secret, and only that."""
         settings = {"url": self.issuer.url, "client_id": self.issuer.client}
         callback = {"callback": self.cluster.url(1) + f"{ACCESS}/callback"}
         for secret, body in (("wrong", callback), (self.issuer.secret, callback), (self.issuer.secret, {})):
