@@ -152,7 +152,7 @@ def test_explain_knows_other_rules_than_grants(cluster, name):
     assert cluster.call(1, f"/api/v1/pipelines/{name}", "PUT", document).status == 200
     run(cluster, "promote", dev + ":1.0.0", "--to", "prod", "--pipeline", name)
     run(cluster, "access", "why", "admin", "promote", dev + ":1.0.0")
-    assert ":TAG" in run(cluster, "access", "why", "admin", "promote", dev + ":", code=1)  # An unset variable.
+    assert ":TAG" in run(cluster, "access", "why", "admin", "promote", dev + ":", code=64)  # An unset variable.
     missing = run(cluster, "access", "why", "admin", "promote", dev + ":9.9", code=2)
     assert f"{dev} has no tag 9.9" in missing
     assert "no manifest" in run(cluster, "access", "why", "admin", "pull", f"{dev}@sha256:{'0' * 64}", code=2)

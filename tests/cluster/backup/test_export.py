@@ -186,7 +186,8 @@ def test_a_bad_file_changes_nothing(cluster, other, image, at, tmp_path, what, w
             tar.addfile(entry)
         data = bundle.read_bytes()
     bundle.write_bytes(data)
-    assert words in at(other, "image", "import", bundle, "--trust", key, code=2 if what == "another key" else 1)
+    code = {"another key": 2, "link": 64, "outside": 64}.get(what, 1)
+    assert words in at(other, "image", "import", bundle, "--trust", key, code=code)
     assert contents(other, image) == {}
 
 
@@ -355,7 +356,7 @@ def test_docker_archives_come_in_with_new_digests(other, at, tmp_path):
 
 def test_wrong_names_say_what_helps(cluster, at, tmp_path):
     bundle = tmp_path / "bundle.tar"
-    for name, words in (("nothing/here", "no tags"), ("nothing/**", "no repository matches"),
-                        ("Nothing", "not a valid repository name"), ("a/b@sha256:1", "REPOSITORY:TAG")):
-        assert words in at(cluster, "image", "export", name, "--to", bundle, code=1)
+    for name, words, code in (("nothing/here", "no tags", 1), ("nothing/**", "no repository matches", 1),
+                              ("Nothing", "not a valid repository name", 64), ("a/b@sha256:1", "REPOSITORY:TAG", 64)):
+        assert words in at(cluster, "image", "export", name, "--to", bundle, code=code)
     assert list(tmp_path.iterdir()) == []

@@ -250,8 +250,9 @@ def test_two_names_that_would_become_one(cluster, hub, into):
     assert import_json(cluster, hub.url, "--into", into, "--repositories", "a/**", "--map", "a/*=x/*",
                        "--map", "b/*=x/*")["copied"] == 1
     assert digest(cluster, f"{into}/x/app", "1") and digest(cluster, f"{into}/c/other", "1") is None
-    assert import_json(cluster, hub.url, "--into", into, "--dry-run") == {
-        name: f"{into}/{name}" for name in ("a/app", "b/app", "c/other")}
+    assert {row["repository"] for row in import_json(cluster, hub.url, "--into", into, "--dry-run")["tags"]} == {
+        f"{into}/{name}" for name in ("a/app", "b/app", "c/other")}
+    assert digest(cluster, f"{into}/c/other", "1") is None
     said = import_json(cluster, hub.url, "--map", "a/*", code=64)
     assert "FROM=TO" in said
 
@@ -427,7 +428,7 @@ def test_what_people_may_do_in_harbor(cluster, harbor, run, tmp_path):
     def import_users(*options):
         done = run("user", "import", "--from", harbor.url, "--into", "old", "--source-user", harbor.user, "-o", "json",
                    "--source-password-file", tmp_path / "password", *options, env=command.environment(cluster))
-        assert done.returncode == 0, done
+        assert done.returncode == 1 and "the group cn=ops,dc=example was skipped" in done.stderr, done
         return json.loads(done.stdout)
 
     rows = import_users("--dry-run")

@@ -247,8 +247,8 @@ def test_an_archive_never_fills_the_disk(cluster, saved, tmp_path):
 
 def test_files_without_images_are_called_so(cluster, saved, tmp_path):
     (tmp_path / "container.tar").write_bytes(tar_of({"etc/passwd": b"root"}))
-    assert "docker export" in bring(cluster, tmp_path / "container.tar", code=1)
+    assert "docker export" in bring(cluster, tmp_path / "container.tar", code=64)
     (saved.path / "manifest.json").write_text("{}")
-    assert "skopeo copy --all dir:" in bring(cluster, saved.path, code=1)
+    assert "skopeo copy --all dir:" in bring(cluster, saved.path, code=64)
     (saved.path / "index.json").write_text('{"schemaVersion":2,"manifests":[]}')
-    assert "lists no images" in bring(cluster, saved.path, code=1)
+    assert "lists no images" in bring(cluster, saved.path, code=64)

@@ -104,7 +104,7 @@ def test_the_manual_page_has_every_command_and_reads_well(run):
     (["user", "create", "a b"], "specify one user"),
     (["group", "delete", ""], "name one group"),
     (["robot", "delete", "a" * 65], "name one robot"),
-    (["access", "why", "alice", "pull", "dev/web?x"], "specify a user, an action and a repository"),
+    (["access", "why", "alice", "pull", "dev/web?x"], "specify a user (optional), an action and a repository"),
     (["user", "list", "--user", "ci"], "--password-file"),
 ])
 def test_a_wrong_command_line_says_what_is_wrong(run, tmp_path, arguments, words):

@@ -76,7 +76,7 @@ def test_what_was_exported_is_no_difference(filled, tmp_path):
     folder = export(filled, tmp_path / "settings")
     assert diff(filled, folder, "--prune", code=0) == []
     assert "already match the files" in command.run(filled, "apply", "-f", str(folder), "--prune")
-    assert "\nname: web\n" in (folder / "group.yaml").read_text()
+    assert "\nname: web\n" in (folder / "groups.yaml").read_text()
     assert {"repositories": "scratch/**", "kept": "90061s"} in listed(filled, "untagged")
     texts = "".join(path.read_text() for path in folder.iterdir())
     assert "ann's password" not in texts and "hash" not in texts
@@ -99,9 +99,9 @@ def test_drift_shows_and_goes_away(filled, tmp_path):
     put(filled, "quotas", {"repositories": "dev/**", "max_bytes": 1 << 41})
     changes = diff(filled, folder)
     assert {(change["kind"], change["name"], change["action"]) for change in changes} == {
-        ("users", "ann", "change"), ("quotas", "dev/**", "change")}
-    quota = next(change for change in changes if change["kind"] == "quotas")
-    assert (quota["before"], quota["after"]) == ({"max_bytes": 1 << 41}, {"max_bytes": 1 << 40})
+        ("user", "ann", "change"), ("quota", "dev/**", "change")}
+    quota = next(change for change in changes if change["kind"] == "quota")
+    assert (quota["before"], quota["after"]) == ({"max_bytes": "2TiB"}, {"max_bytes": "1TiB"})
     said = command.run(filled, "apply", "-f", str(folder))
     assert "~ user ann" in said and "2 changes made." in said
     assert diff(filled, folder, code=0) == []
@@ -124,7 +124,7 @@ def test_new_things_that_need_each_other_come_at_once(filled, tmp_path):
 def test_all_or_nothing(filled, tmp_path):
     write(tmp_path, "user", [{"name": "carl"}])
     write(tmp_path, "group", [{"name": "late", "members": ["carl", "nobody-at-all"]}])
-    said = command.run(filled, "apply", "-f", str(tmp_path), code=64)
+    said = command.run(filled, "apply", "-f", str(tmp_path), code=1)
     assert "the group late" in said and "nobody-at-all" in said
     assert filled.call(2, "/api/v1/users/carl").status == 404
 
@@ -143,8 +143,7 @@ def test_prune_removes_what_its_kind_lacks(filled, tmp_path):
 
 def test_a_removed_remote_is_gone_whole(filled, tmp_path):
     put(filled, "remotes/short", {"upstream": "http://127.0.0.1:9", "serves": []})
-    remotes = [remote for remote in listed(filled, "remotes") if remote["name"] != "short"]
-    write(tmp_path, "remote", remotes)
+    (tmp_path / "remote.yaml").write_text(command.run(filled, "remote", "show", "hub", "-o", "yaml"))
     command.run(filled, "apply", "-f", str(tmp_path), "--prune")
     assert filled.call(2, "/api/v1/remotes/short").status == 404
     put(filled, "remotes/short", {"upstream": "http://127.0.0.1:9", "serves": []})  # This name is free.

@@ -72,7 +72,7 @@ def test_filters(cluster, name):
     assert not trail(cluster, "--actor", user[0], "--from", "192.0.2.1")
     assert not trail(cluster, "--actor", user[0], "--since", "2099-01-01T00:00:00Z")
     table = run(cluster, "audit", "list", "--actor", user[0])
-    assert table.startswith("TIME") and f"{name}/web:1.0" in table
+    assert table.startswith("ENTRY") and f"{name}/web:1.0" in table
     assert "--since" in run(cluster, "audit", "list", "--since", "yesterday", code=64)
     assert not run(cluster, "audit", "list", "--until", "2001-01-01", "-q")
     assert "--until" in run(cluster, "audit", "list", "--until", "1h", "--follow", code=64)

@@ -430,18 +430,18 @@ def test_commands(nodes, hub, remote, tmp_path):
     assert remote.digest("1.0", 2)
 
 
-@pytest.mark.parametrize("text, words", [
-    ("remote: none\nrepositories: [web]\n", "has no name"),
-    ("name: x\nremote: none\nrepositories: [web]\n", "there is no remote none"),
-    ("name: x\nremote: none\n", "needs repositories"),
-    ("name: x\nremote: none\nrepositories: [Web]\n", "neither a repository nor a pattern"),
-    ("name: x\nremote: none\nrepositories: [web]\nevery: 1s\n", "at least 5s"),
-    ("name: x\nremote: none\nrepositories: [web]\ntags: {latest: 5}\n", "latest"),
-    ("name: x\nremote: none\nfollow: http://127.0.0.1:1\nrepositories: [web]\n", "either a remote")])
-def test_files_that_are_refused(nodes, tmp_path, text, words):
+@pytest.mark.parametrize("text, code, words", [
+    ("remote: none\nrepositories: [web]\n", 64, "has no name"),
+    ("name: x\nremote: none\nrepositories: [web]\n", 1, "there is no remote none"),
+    ("name: x\nremote: none\n", 64, "needs repositories"),
+    ("name: x\nremote: none\nrepositories: [Web]\n", 64, "neither a repository nor a pattern"),
+    ("name: x\nremote: none\nrepositories: [web]\nevery: 1s\n", 64, "at least 5s"),
+    ("name: x\nremote: none\nrepositories: [web]\ntags: {latest: 5}\n", 64, "latest"),
+    ("name: x\nremote: none\nfollow: http://127.0.0.1:1\nrepositories: [web]\n", 64, "either a remote")])
+def test_files_that_are_refused(nodes, tmp_path, text, code, words):
     path = tmp_path / "mirror.yaml"
     path.write_text("kind: mirror\n" + text)
-    assert words in run(nodes, "apply", "-f", str(path), code=64)
+    assert words in run(nodes, "apply", "-f", str(path), code=code)
     assert "x" not in [mirror["name"] for mirror in nodes.call(1, "/api/v1/mirrors").json()["mirrors"]]
 
 

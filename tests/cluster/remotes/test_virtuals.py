@@ -436,7 +436,7 @@ def test_the_command_line(nodes, hub):
     assert "--member" in command.run(nodes, "virtual", "create", name, code=64)
     out = command.run(nodes, "virtual", "create", name, "--member", apps, "--member", remote,
                       "--claim", f"{apps}=acme/**", "--push", apps)
-    assert f"{apps}, {remote}" in out
+    assert f"members: {apps}" in out and f"members: {remote}" in out
     command.run(nodes, "virtual", "update", name, "--add-claim", f"{apps}=tools/*",
                 "--member", apps, "--member", base, "--member", remote)
     shown = command.run(nodes, "virtual", "show", name)

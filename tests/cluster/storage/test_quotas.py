@@ -266,7 +266,7 @@ def test_unfinished_uploads_are_listed_and_canceled(cluster, run):
     assert list(listed(3, person)) == [one["id"] for one in json.loads(shown.stdout)["uploads"]], shown
     assert "room-mine/1" in says(person, "list").stdout
     refused = says(person, "delete", others["Docker-Upload-UUID"])
-    assert refused.returncode == 1 and "no such upload" in refused.stderr, refused
+    assert refused.returncode == 1 and "there is no upload" in refused.stderr, refused
     assert says(person, "delete", "everything").returncode == 64
     assert says(person, "delete", mine["Docker-Upload-UUID"]).returncode == 0
     assert cluster.call(1, path, "PATCH", b"x", auth=person).status == 404

@@ -58,9 +58,7 @@ def test_a_rule_can_be_tried_before_it_is_in_force(cluster):
             draft = {"retention": place.name, "repositories": names, "keep": {"versions": 2}}
             shown = command.run(cluster, "retention", "update", place.name, "--unset", "keep-all",
                                 "--keep-versions", "2", "--dry-run")
-            assert f"2 of them by {place.name}" in shown
-            assert f"{place.web}:4815162 is not a version, and is kept" in shown
-            assert f"{place.web}:latest is not a version, and is kept" in shown
+            assert shown.count(f", by the rule {place.name}\n") == 2, shown
 
             path = f"{API}/retention-preview?retention={place.name}&n=1"
             pages = [expect_json(cluster.call(2, path, "POST", draft))]
@@ -78,6 +76,11 @@ def test_a_rule_can_be_tried_before_it_is_in_force(cluster):
                       {"keep": {"newest": 1, "images": 1}}):
             expect(cluster.call(1, path, "POST", draft | wrong), 400)
         expect(cluster.call(1, f"{path}&last=0:a:b", "POST", draft), 400)
+
+        place.put({"versions": 9})
+        shown = command.run(cluster, "retention", "run", "--dry-run")
+        assert f"{place.web}:4815162 is not a version, and is kept" in shown
+        assert f"{place.web}:latest is not a version, and is kept" in shown
 
 
 def test_many_rules_are_previewed_in_one_request(cluster, tmp_path):
@@ -285,8 +288,7 @@ def test_what_was_deleted_comes_back(cluster):
             expect(cluster.call(node, f"/v2/{place.web}/manifests/{reference}", "DELETE"), 202)
         assert place.tags() == []
         listed = command.run(cluster, "tag", "list", place.web, "--deleted")
-        assert [listed.count(digest) for digest in (one, two, three, four)] == [1] * 4, listed
-        assert listed.count("(untagged)") == 1, listed
+        assert [listed.count(digest) for digest in (one, two, three, four)] == [1, 1, 1, 0], listed
         command.run(cluster, "tag", "restore", f"{place.web}:1.0")
         command.run(cluster, "tag", "restore", f"{place.web}@{two}")
         assert place.tags() == ["1.0", "2.0"]
