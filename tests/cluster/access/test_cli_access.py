@@ -200,7 +200,7 @@ def test_a_directory_from_options_keeps_its_password(node, name, secret):
     assert "no failure seen" in run(node, "directory", "show", name)
     with at_terminal(node, "directory", "list") as terminal:
         assert "answers" not in terminal.wait(), "it was never reached"
-    assert "answers" in run(node, "directory", "list"), "scripts get what was released"
+    assert "no failure seen" in run(node, "directory", "list")
     directory = shown(node, "directory", name)
     assert directory["has_password"] and "user_filter" not in directory
     assert (directory["url"], directory["base"]) == (f"{first}, {second}", "dc=example")

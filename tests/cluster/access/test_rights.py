@@ -93,7 +93,7 @@ def test_public_images(cluster, name):
     nobody = new_user(cluster, "no" + name, ["pull"], "elsewhere")
     assert pull(cluster, 2, name + "/public", nobody) == 200
     assert "only be granted pull" in run(cluster, "access", "grant", "anonymous",
-                                         f"push:{name}/public", code=1)
+                                         f"push:{name}/public", code=64)
     run(cluster, "access", "revoke", "anonymous", f"pull:{name}/public")
     assert pull(cluster, 3, name + "/public", None) == 401
 

@@ -198,4 +198,4 @@ def test_complete_partial_and_expired_backups_differ(node, restored, tmp_path):
     assert "good" not in done.stdout and "intact" not in done.stdout, done
     assert "expired at" in restored(place, tmp_path / "data").done.stderr
     rows = must(node, "backup", "list", place).splitlines()
-    assert [row.split()[-1] for row in rows] == ["KIND", "expired", "complete", "partial"]
+    assert [row.split()[-2] for row in rows] == ["KIND", "expired", "complete", "partial"]

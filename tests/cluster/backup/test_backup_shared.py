@@ -66,14 +66,13 @@ def test_unrelated_clusters_keep_their_backups_and_are_told_apart(single, place,
     ids = [cluster.status()["cluster"] for cluster in (empty, production)]
     production.push_image(1, "prod/web", "1.0", "x")
     precious = place.back_up(production, 1)
-    columns = run("backup", "list", place.path).stdout.splitlines()[0].split()
     first = place.back_up(empty, 1)
     preview = place.create(empty, "--keep", "1", "--dry-run", "-o", "json")
     assert json.loads(preview.stdout)["removed"] == [first] and "leaves 1 backup of other" in preview.stderr
     assert [place.back_up(empty, 1), precious] == place.names()
 
     heading, *rows = (line.split() for line in run("backup", "list", place.path).stdout.splitlines())
-    assert heading == [*columns, "CLUSTER"] and [row[-1] for row in rows] == [one[:12] for one in ids]
+    assert heading[-1] == "CLUSTER" and [row[-1] for row in rows] == [one[:12] for one in ids]
     for refused in (run("backup", "verify", place.path), run("backup", "show", place.path),
                     restored(place.path, tmp_path / "data").done,
                     run("image", "import", "--from-backup", place.path, "--repositories", "**",

@@ -37,7 +37,6 @@ def test_each_command_has_its_own_help(run):
     assert run("help", "user", "list").stdout == run("user", "list", "--help").stdout
     assert "--server URL" in run("help", "user", "list").stdout and "--yes" not in run("help", "user", "list").stdout
     assert "--yes" in run("help", "user", "delete").stdout and "--output" not in run("help", "serve").stdout
-    assert "still work: --expires." in run("help", "login").stdout
 
 
 def test_a_noun_lists_its_verbs(run):

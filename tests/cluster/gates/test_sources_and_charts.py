@@ -76,7 +76,7 @@ def test_an_image_that_was_rolled_back_is_not_in_the_stage(cluster):
         command.run(cluster, "promote", f"eu/{name}/web:{version}", "--tag", "stable", "--wait", "20s")
     assert "was rolled back in stage us" in command.run(cluster, "promote", f"eu/{name}/web:3.0.0", code=3)
     assert "specify the image in stage eu" in command.run(cluster, "promote", f"us/{name}/web:2.0.0", "--to", "all",
-                                                          code=1)
+                                                          code=64)
     release(cluster, name, "3.0.0", "us")
     await_tag(cluster, f"all/{name}/web", "3.0.0")
 

@@ -142,7 +142,7 @@ def test_status_is_readable_and_ends_with_the_verdict(cluster, binary):
     assert max(len(line.replace(", modified", "")) for line in lines) <= 120, done.stdout
     assert sum("node-" in line and " yes " in line for line in lines) == 3, done.stdout
     told = lines[lines.index(next(line for line in lines if "ROUND TRIP" in line)):][1:4]
-    assert [re.match(r"node-\d +(-|\d+\.\d\d ms) +[+-]\d+ ms +[\d.]+[KMG] +[\d.]+[BKM]", line)[1] == "-"
+    assert [re.match(r"node-\d +(-|\d+\.\d\d ms) +[+-]\d+ ms +[\d.]+ [KMG]iB +[\d.]+ (B|[KM]iB)", line)[1] == "-"
             for line in told].count(True) == 1, done.stdout  # The answering node.
     done = subprocess.run([binary, "cluster", "status", "--server", cluster.url(1), "-o", "json"],
                           capture_output=True, text=True, timeout=20, env=admin_env(cluster, 1))

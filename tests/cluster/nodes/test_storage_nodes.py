@@ -61,7 +61,7 @@ def test_two_voters_keep_writing_while_four_nodes_are_dead(six):
 @pytest.mark.slow
 def test_a_node_without_a_vote_cannot_be_made_the_leader(six):
     for more in ((), ("--dry-run",)):
-        refusal = command.run(six, "cluster", "transfer-leader", "node-4", *more, code=1)
+        refusal = command.run(six, "cluster", "transfer-leader", "node-4", *more, code=64)
         assert "node update node-4 --votes yes" in refusal
 
 

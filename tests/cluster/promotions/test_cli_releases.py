@@ -94,7 +94,7 @@ def test_a_release_needs_no_id_and_no_digest(cluster, new_shop):
     shop(*report, "--for", "1h")
     assert shop("check", "list", digest[:19], "-q").stdout == "e2e\n"
     shop("approve", image, "--dry-run", code=2)
-    shop("promotion", "cancel", image, "--reason", "x" * 5000, "--dry-run", code=1)
+    shop("promotion", "cancel", image, "--reason", "x" * 5000, "--dry-run", code=64)
     shop("promotion", "cancel", image, "--dry-run")
     assert "which would commit the promotion" in shop("promotion", "approve", image, "--dry-run", user=ann).stdout
     assert shop.json("promotion", "show", image)["approvals"] == []

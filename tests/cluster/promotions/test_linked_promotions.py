@@ -141,7 +141,7 @@ def test_an_invalid_request_creates_nothing(cluster):
                  {"to": ["eu", "asia"], "dry_run": True}, {"expect": {f"{shop.name}/asia/web:1.0": None}}):
         assert shop.post(**more).status == 400, more
     assert shop.post(auth=new_user(cluster, shop.name, ["pull"], "**")).status == 403
-    assert "stage asia" in shop.run("promote", shop.image, "--to", "eu,asia", code=1)
+    assert "stage asia" in shop.run("promote", shop.image, "--to", "eu,asia", code=64)
     assert not shop.states()
 
 

@@ -113,7 +113,7 @@ def test_each_service_has_a_row_and_only_evidence_counts(cluster, team):
     with Terminal("stage", "diff", "dev", "test", "--pipeline", team.name, env=command.environment(cluster),
                   columns=120) as terminal:
         assert web_row() in table(terminal.wait())
-    assert table(team.diff())[0] == ["REPOSITORY", "TAG", "dev", "test"]  # As released, for scripts.
+    assert table(team.diff())[0] == ["REPOSITORY", "TAG", "dev", "test"]
     assert "differences" in json.loads(team.diff("-o", "json"))
 
     one = table(team.diff("--repository", "web"))

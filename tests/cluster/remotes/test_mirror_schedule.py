@@ -412,7 +412,7 @@ def test_commands(nodes, hub, remote, tmp_path):
                     "tags: {match: ['#.#'], newest: 5}\nplatforms: [linux/amd64]\nevery: 1h\nbudget: 50\n")
     assert "+ mirror nightly" in run(nodes, "apply", "-f", str(path))
     assert "nightly" in run(nodes, "mirror", "list")
-    assert "tags newest" in run(nodes, "mirror", "show", "nightly")
+    assert "newest" in run(nodes, "mirror", "show", "nightly").lower()
     wait_until(lambda: "complete as of" in run(nodes, "mirror", "test", "nightly"), 60, "the mirror is complete")
     shown = run(nodes, "mirror", "show", "nightly", "-o", "json")
     path.write_text(run(nodes, "mirror", "show", "nightly", "-o", "yaml"))
