@@ -48,9 +48,8 @@ def test_sizes(node, tmp_path, text):
     run(node, "cache", "create", f"{name}-cache-option/**", "--bytes", text)
     for kind in "quota", "cache":
         call(node, "PUT", f"{kind}s", {"repositories": f"{name}-{kind}-field/**", "max_bytes": text})
-        entry = f"{{repositories: {name}-{kind}-file/**, max_bytes: {text}}}"
-        (tmp_path / f"{kind}s.yaml").write_text(f"{kind}s:\n- {entry}\n")
-    run(node, "config", "apply", "-f", str(tmp_path))
+        (tmp_path / f"{kind}s.yaml").write_text(f"{{kind: {kind}, name: {name}-{kind}-file/**, max_bytes: {text}}}")
+    run(node, "apply", "-f", str(tmp_path))
     run(node, "config", "diff", "-f", str(tmp_path))
     quotas = call(node, "GET", "quotas")["quotas"]
     assert [one["max_bytes"] for one in quotas if one["repositories"].startswith(name + "-")] == [SIZES[text]] * 6
@@ -71,7 +70,7 @@ def test_durations(node, text):
     run(node, "join-token", "create", "--for", text)
     call(node, "POST", "join-tokens", {"ttl_ms": text})
     put_pipeline(node, name, {"type": "soak", "min": text})
-    run(node, "freeze", "prod", "--pipeline", name, "--for", text, "--reason", "a test")
+    run(node, "stage", "freeze", "prod", "--pipeline", name, "--for", text, "--reason", "a test")
 
 
 @pytest.mark.parametrize("wait, is_valid", [(30, True), ("30s", True), ("1m", True), ("2m", False), ("soon", False)])
@@ -93,10 +92,10 @@ def test_a_directory_is_stored_in_forms_that_older_members_read(node):
 @pytest.mark.parametrize("text", ["1w2d", "2020-01-01T01:00:00+01:00"])
 def test_past_times(node, text):
     call(node, "PUT", "quotas", {"repositories": "past/**", "max_tags": len(text)})
-    assert "past/**" in run(node, "audit", "--since", text)
+    assert "past/**" in run(node, "audit", "list", "--since", text)
     assert "past/**" in json.dumps(call(node, "GET", f"audit/entries?since={text}&n=1000"))
     call(node, "GET", f"deleted?repository=past/web&since={text}")
-    run(node, "undelete", "past/web", "--list", "--since", text)
+    run(node, "tag", "list", "past/web", "--deleted", "--since", text)
 
 
 @pytest.mark.parametrize("line, is_valid", [

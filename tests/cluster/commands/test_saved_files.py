@@ -87,10 +87,12 @@ def test_files_of_other_programs_below_the_settings_do_no_harm(ask, tmp_path):
     folder = tmp_path / "settings"
     write_groups(folder, {"a.yaml": "a", "chart/b.yaml": "b"})
     (folder / "chart/pod.yaml").write_text("apiVersion: v1\nkind: Pod\n")
-    (folder / "chart/template.yaml").write_text("{{- if .Values.on }}\nkind: Pod\n{{- end }}\n")
+    (folder / "chart/templates").mkdir()
+    (folder / "chart/Chart.yaml").write_text("name: web\n")
+    (folder / "chart/templates/a.yaml").write_text("{{- if .Values.on }}\nkind: Pod\n{{- end }}\n")
     (folder / "result").symlink_to("not-built")
     groups, result = planned(ask, folder)
-    assert groups == ["saved-a", "saved-b"] and result.stderr.count("is skipped") == 3, result.stderr
+    assert groups == ["saved-a", "saved-b"] and result.stderr.count("is skipped") == 4, result.stderr
     for mistake in ("kind: group\nmembers: [\n", "kind: gruop\n"):
         (folder / "chart/b.yaml").write_text(mistake)
         assert planned(ask, folder, "--kind", "group")[1].returncode == 64

@@ -1,4 +1,4 @@
-/* Which images `caisson import` chooses: --only with tags and digests, and --pinned. */
+/* Which images `image import` chooses: --repositories with tags and digests, and --pinned. */
 
 #include "base/bytes.h"
 #include "base/digest.h"

@@ -1,4 +1,4 @@
-/* What `caisson import` calls repositories, and how it translates Harbor's rights. */
+/* What `caisson image import` calls repositories, and how it translates Harbor's rights. */
 
 #include "base/bytes.h"
 #include "base/error.h"
