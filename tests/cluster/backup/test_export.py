@@ -241,7 +241,7 @@ def key_file(cluster, at, place):
 
 
 def test_a_full_disk_is_said_before_anything_is_copied(cluster, image, binary, tmp_path):
-    script = ('mount -t tmpfs -o size=64k tmpfs "$1" && "$2" export "$3" --to "$1/bundle.tar"; code=$?\n'
+    script = ('mount -t tmpfs -o size=64k tmpfs "$1" && "$2" image export "$3" --to "$1/bundle.tar"; code=$?\n'
               'ls -A "$1"; exit $code')
     done = subprocess.run(["unshare", "--mount", "--map-root-user", "bash", "-c", script, "-", tmp_path, binary, image],
                           env=environment(cluster), capture_output=True, text=True, timeout=60, check=False)

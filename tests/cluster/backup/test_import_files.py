@@ -236,7 +236,7 @@ def test_archives_may_be_compressed_or_piped(cluster, saved, tmp_path, pack, sou
 def test_an_archive_never_fills_the_disk(cluster, saved, tmp_path):
     saved.save(saved.add_image([bytes(1 << 20)], compress=False))
     (tmp_path / "saved.tgz").write_bytes(gzip.compress(saved.archive()))
-    script = 'mount -t tmpfs -o size=64k tmpfs "$1" && TMPDIR=$1 "$2" import saved.tgz'
+    script = 'mount -t tmpfs -o size=64k tmpfs "$1" && TMPDIR=$1 "$2" image import saved.tgz'
     done = subprocess.run(["unshare", "--mount", "--map-root-user", "bash", "-c", script, "-", saved.path,
                            caisson.BINARY], env=command.environment(cluster), cwd=tmp_path, capture_output=True,
                           text=True, timeout=120, check=False)

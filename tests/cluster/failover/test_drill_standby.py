@@ -28,7 +28,7 @@ def sites(_sites):
 @pytest.fixture
 def cli(sites, run):
     def call(*arguments):
-        return run("drill", "run", *arguments, "--server", sites.url(1), "--user", "admin", timeout=300,
+        return run("drill", *arguments, "--server", sites.url(1), "--user", "admin", timeout=300,
                    env={"CAISSON_PASSWORD": sites.admin[1], "PATH": "/usr/bin:/bin"})
     return call
 
