@@ -113,7 +113,7 @@ def test_each_service_has_a_row_and_only_evidence_counts(cluster, team):
     with Terminal("stage", "diff", "dev", "test", "--pipeline", team.name, env=command.environment(cluster),
                   columns=120) as terminal:
         assert web_row() in table(terminal.wait())
-    assert table(team.diff())[0] == ["REPOSITORY", "TAG", "dev", "test"]  # As released, for scripts.
+    assert table(team.diff())[0] == ["REPOSITORY", "TAG", "dev", "test"]
     assert "differences" in json.loads(team.diff("-o", "json"))
 
     one = table(team.diff("--repository", "web"))
@@ -302,7 +302,7 @@ def test_a_rejection_is_remembered(cluster, team):
         team.push(service, "1.0.0")
     asked = json.loads(team.promote_all("-o", "json", code=3))
     approver = new_user(cluster, "a" + team.name, ["pull", "approve"], f"*/{team.name}/*")
-    run(cluster, "reject", asked["id"], "--comment", "secret leaks", auth=approver)
+    run(cluster, "reject", asked["id"], "--reason", "secret leaks", auth=approver)
     said = f"its promotion {asked['id']} was rejected by {approver[0]}"
     assert f"web cannot be included: {said}: secret leaks" in team.promote_all(code=2)
     assert f"web: --all-from leaves out 1.0.0 because {said}" in team.diff("--services")
