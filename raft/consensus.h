@@ -295,7 +295,6 @@ struct log_progress {
  * numbers are sent to other members, so add new values only at the end. */
 enum member_health : uint8_t {
     HEALTH_UNKNOWN, /* It has not reported for some seconds, or never. */
-    HEALTH_UNTOLD,  /* It reports, but is an earlier version that does not report its health. */
     HEALTH_GOOD,
     /* Its disk is slow, but it keeps serving because the others cannot do better. */
     HEALTH_DISK_SLOW,
@@ -364,7 +363,7 @@ struct member_status {
     uint64_t fsync_p99_us;
     int64_t clock_skew_ms; /* Its wall clock minus that of this node. */
     uint64_t note;         /* The value that it passed to consensus_note(). */
-    /* The value that it passed to consensus_signs(), or 0 from an old version. */
+    /* The value that it passed to consensus_signs(). */
     uint64_t signs;
     /* The age of the last moment that it passed to consensus_note_current(). It keeps growing
      * without reports. UINT64_MAX means that there is none. */

@@ -47,7 +47,7 @@ bool exclusion_is_provisional(enum exclusion kind)
 static void read_finding(const char *path, enum exclusion kind, struct reason *finding)
 {
     struct buffer text;
-    /* Earlier versions stored their advice with a contradiction. */
+    /* The file of a contradiction may hold outdated advice, so its text is not used. */
     bool is_read = durable_read("", path, sizeof finding->text, &text, NULL) == OK &&
                    text.size > 0 && kind != EXCLUSION_CONTRADICTED;
 

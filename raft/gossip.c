@@ -27,18 +27,9 @@
  * [index, state hash, ...], note, is leaving, time of a slow sync, kept free, signs, wants a
  * snapshot, [health, disk's wait, [heard id, ...], has a report, its age, troubles, [reached id,
  * ...]], age of its state, and its link_fault as member, port, error]. Later versions append to the
- * outer array; early ones end before the hashes, or any later field. */
+ * outer array. */
 constexpr unsigned STATE_FIELDS = 20;
-constexpr unsigned STATE_FIELDS_MIN = 8;
-constexpr unsigned STATE_FIELDS_HASH = 9;
-constexpr unsigned STATE_FIELDS_NOTE = 10;
-constexpr unsigned STATE_FIELDS_LEAVING = 11;
-constexpr unsigned STATE_FIELDS_SYNC = 12;
-constexpr unsigned STATE_FIELDS_KEPT = 13;
-constexpr unsigned STATE_FIELDS_SIGNS = 14;
-constexpr unsigned STATE_FIELDS_WISH = 15;
-constexpr unsigned STATE_FIELDS_HEALTH = 16;
-constexpr unsigned STATE_FIELDS_CURRENT = 17;
+/* A known health is sent as its enum member_health plus 1. */
 constexpr unsigned HEALTH_FIELDS = 7;
 constexpr unsigned STATE_SIZE = 4096;
 
@@ -178,7 +169,7 @@ static void pack_health(const struct consensus *consensus, const struct gossip_l
                         struct buffer *out)
 {
     pack_array(out, HEALTH_FIELDS);
-    pack_uint(out, consensus->health.own);
+    pack_uint(out, consensus->health.own == HEALTH_UNKNOWN ? 0 : consensus->health.own + 1U);
     pack_uint(out, consensus->health.disk_wait_ms);
     pack_ids(out, links->heard, links->n_heard);
     pack_bool(out, links->has_report);
@@ -418,7 +409,8 @@ static bool take_health(struct unpacker *in, struct gossip_state *out)
         return false;
     }
     health = unpack_uint(in);
-    out->health = health < HEALTH_N ? (enum member_health)health : HEALTH_UNKNOWN;
+    out->health = health > 0 && health <= HEALTH_N ? (enum member_health)(health - 1)
+                                                   : HEALTH_UNKNOWN;
     out->disk_wait_ms = unpack_uint(in);
     if (!take_ids(in, links->heard, &links->n_heard)) {
         return false;
@@ -443,13 +435,11 @@ void gossip_heard(struct consensus *consensus, uint64_t from, const struct peer_
 {
     struct gossip_state *state =
         core_server(consensus, from) == NULL ? NULL : find_or_add(consensus, from);
-    struct gossip_state heard = {.id = from, .health = HEALTH_UNTOLD};
+    struct gossip_state heard = {.id = from};
     struct unpacker in;
-    size_t n_fields;
 
     unpack_start(&in, message->bytes);
-    n_fields = unpack_array(&in);
-    if (n_fields < STATE_FIELDS_MIN) {
+    if (unpack_array(&in) < STATE_FIELDS) {
         return;
     }
     heard.progress.commit_index = unpack_uint(&in);
@@ -461,31 +451,20 @@ void gossip_heard(struct consensus *consensus, uint64_t from, const struct peer_
     heard.total_bytes = unpack_uint(&in);
     /* Even from an unknown sender: this member's log may be too short to know it. */
     take_marks(consensus, from, &in);
-    if (unpack_status(&in) != OK || state == NULL) {
+    if (unpack_status(&in) != OK || state == NULL || !divergence_unpack(&in, &heard.told)) {
         return;
     }
-    if (n_fields > STATE_FIELDS_MIN && !divergence_unpack(&in, &heard.told)) {
+    heard.note = unpack_uint(&in);
+    heard.is_leaving = unpack_bool(&in);
+    heard.fsync_p99_us = unpack_uint(&in);
+    heard.kept_free = unpack_uint(&in);
+    heard.signs = unpack_uint(&in);
+    heard.wants_snapshot = unpack_bool(&in);
+    if (!take_health(&in, &heard)) {
         return;
     }
-    if (n_fields > STATE_FIELDS_HASH) {
-        heard.note = unpack_uint(&in);
-    }
-    if (n_fields > STATE_FIELDS_NOTE) {
-        heard.is_leaving = unpack_bool(&in);
-    }
-    if (n_fields > STATE_FIELDS_LEAVING) {
-        heard.fsync_p99_us = unpack_uint(&in);
-    }
-    heard.kept_free = n_fields > STATE_FIELDS_SYNC ? unpack_uint(&in) : consensus->gossip.kept_free;
-    heard.signs = n_fields > STATE_FIELDS_KEPT ? unpack_uint(&in) : 0;
-    heard.wants_snapshot = n_fields > STATE_FIELDS_SIGNS && unpack_bool(&in);
-    if (n_fields > STATE_FIELDS_WISH && !take_health(&in, &heard)) {
-        return;
-    }
-    heard.current_ms_ago = n_fields > STATE_FIELDS_HEALTH ? unpack_uint(&in) : UINT64_MAX;
-    if (n_fields > STATE_FIELDS_CURRENT) {
-        take_fault(&in, &heard.links.report.fault);
-    }
+    heard.current_ms_ago = unpack_uint(&in);
+    take_fault(&in, &heard.links.report.fault);
     if (unpack_status(&in) != OK) {
         return;
     }
@@ -499,7 +478,6 @@ void gossip_heard(struct consensus *consensus, uint64_t from, const struct peer_
     heard.clock_skew_ms = skew_of(consensus, from, message->number);
     heard.clock_offset_ms = (int64_t)clock_wall_ms() + heard.clock_skew_ms -
                             (int64_t)clock_monotonic_ms();
-    health_watch_progress(consensus, state, &heard);
     *state = heard;
     divergence_check(consensus);
 }

@@ -50,7 +50,6 @@ struct gossip_state {
     enum member_health health;
     uint64_t disk_wait_ms;
     struct gossip_links links;
-    uint64_t due_index, due_ms; /* An entry that it has yet to apply, and since when. */
 };
 
 struct gossip {

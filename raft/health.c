@@ -23,7 +23,6 @@ static const struct {
     const char *name, *text;
 } words[HEALTH_N] = {
     [HEALTH_UNKNOWN] = {"unknown", "it has not reported its health recently"},
-    [HEALTH_UNTOLD] = {"not_reported", "its version does not report its health"},
     [HEALTH_GOOD] = {"good", "it is storing and applying changes"},
     [HEALTH_DISK_SLOW] = {"disk_slow", "its disk is slow"},
     [HEALTH_BEHIND] = {"behind", "it is catching up with the log"},
@@ -55,7 +54,7 @@ const char *health_text(enum member_health health)
 
 bool health_is_reported(enum member_health health)
 {
-    return health != HEALTH_UNKNOWN && health != HEALTH_UNTOLD && health != HEALTH_STUCK;
+    return health != HEALTH_UNKNOWN && health != HEALTH_STUCK;
 }
 
 bool health_has_bad_disk(enum member_health health)
@@ -76,9 +75,6 @@ static bool has_better_disk(const struct health_of_other *other, const struct he
 
     if (other->health == HEALTH_UNKNOWN || health_has_bad_disk(other->health)) {
         return false;
-    }
-    if (other->health == HEALTH_UNTOLD) {
-        return wait_ms >= HANG_STALLS * own->stall_ms;
     }
     /* It must have finished a probe after this member's wait began. */
     return other->disk_wait_ms <= wait_ms / FASTER_TIMES &&
@@ -201,28 +197,6 @@ static uint64_t time_silent(struct consensus *consensus)
     health->report_ms = report_ms;
     health->tick_ms = now;
     return health->silent_ms;
-}
-
-void health_watch_progress(const struct consensus *consensus, const struct gossip_state *before,
-                           struct gossip_state *heard)
-{
-    uint64_t committed = consensus->raft.commit_index, own = heard->progress.last_index;
-
-    if (heard->health != HEALTH_UNTOLD) {
-        return;
-    }
-    if (heard->progress.applied_index >= before->due_index || consensus->leader == 0) {
-        heard->due_index = own > committed ? own : committed;
-        heard->due_ms = heard->heard_ms;
-        return;
-    }
-    /* Entries of an earlier leader may have been cut from its log. */
-    heard->due_index =
-        before->due_index <= own || before->due_index <= committed ? before->due_index : 0;
-    heard->due_ms = before->due_ms;
-    if (heard->heard_ms - heard->due_ms >= BEHIND_STALLS * health_stall_ms(consensus)) {
-        heard->health = HEALTH_BEHIND;
-    }
 }
 
 static void log_change(const struct health *health, enum member_health before,

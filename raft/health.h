@@ -59,9 +59,5 @@ void health_tick(struct consensus *consensus);
 uint64_t health_stall_ms(const struct consensus *consensus);
 /* Return the health of any member, or HEALTH_UNKNOWN if its last report is old. */
 enum member_health health_of(const struct consensus *consensus, uint64_t id);
-/* A member of an earlier version does not judge itself. Make its new report HEALTH_BEHIND if its
- * reports show that entries have waited for seconds to be applied there. */
-void health_watch_progress(const struct consensus *consensus, const struct gossip_state *before,
-                           struct gossip_state *heard);
 
 #endif

@@ -13,7 +13,7 @@ constexpr int BYTE_SIZE_TEXT_MAX = 32;
 /* ERROR_INVALID with a sentence that names the accepted forms; ERROR_RANGE over most, which is the
  * limit of the caller's type and at least 1 PiB. */
 enum error byte_size_parse(struct bytes text, uint64_t most, uint64_t *size, struct reason *why);
-/* The same without spaces and decimals: all that released versions take in a pipeline. */
+/* The same without spaces and decimals: the form that a pipeline in the log has. */
 enum error byte_size_parse_first_forms(struct bytes text, uint64_t most, uint64_t *size,
                                        struct reason *why);
 /* "1.4 GiB", "873 B". */

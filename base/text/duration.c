@@ -15,7 +15,7 @@ static const struct unit {
 
 constexpr size_t UNITS_N = sizeof units / sizeof units[0];
 constexpr int WEEKS = 1;
-/* Texts that we write begin with days: some are replicated state, and old members read others. */
+/* Texts that we write begin with days: some are replicated state, and nodes of 0.11 read others. */
 constexpr int DAYS = 2;
 
 static size_t digits(struct bytes text)

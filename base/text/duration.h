@@ -13,9 +13,9 @@ constexpr int DURATION_TEXT_MAX = 48;
 enum duration_rule {
     DURATION_OR_ZERO = 1 << 0, /* Also "0s", or just "0". */
     DURATION_CENTURY = 1 << 1, /* Up to a hundred years. */
-    /* No weeks, and at most nine digits: all that released versions take in a pipeline. */
+    /* No weeks, and at most nine digits: the form that a pipeline in the log has. */
     DURATION_FIRST_FORMS = 1 << 2,
-    /* Also "1y", for 365 days. Never for a text that is stored: older nodes cannot read it. */
+    /* Also "1y", for 365 days. Never for a text that is stored: the log has no such unit. */
     DURATION_YEARS = 1 << 3,
 };
 

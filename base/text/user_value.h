@@ -11,7 +11,7 @@
  * and a list in place of each other.
  *
  * The parsers in duration.h, byte_size.h and document.h cannot accept them, because they also read
- * the log, which nodes of earlier versions must understand in the same way. So a value is rewritten
+ * the log, which every version must understand in the same way. So a value is rewritten
  * before it is sent or stored. */
 
 constexpr int USER_VALUE_TEXT_MAX = 48;

@@ -352,8 +352,9 @@ enum error restore_point_index(int fd, uint64_t *index, struct reason *why)
     return error;
 }
 
-enum error restore_point_state_open(int fd, struct restore_point_state *out, struct reason *why)
+static enum error open_state(void *data, int fd, struct reason *why)
 {
+    struct restore_point_state *out = data;
     uint64_t index = 0;
     size_t n_rows;
     enum error error = restore_point_index(fd, &index, why);
@@ -367,11 +368,6 @@ enum error restore_point_state_open(int fd, struct restore_point_state *out, str
         error = catalog_open(out->directory, out->rows, n_rows, &out->catalog, why);
     }
     return error == OK ? catalog_restore(out->catalog, index, restore_point_read, &fd, why) : error;
-}
-
-static enum error open_state(void *data, int fd, struct reason *why)
-{
-    return restore_point_state_open(fd, data, why);
 }
 
 enum error restore_point_state_open_named(struct backup_store *store, const char *name,

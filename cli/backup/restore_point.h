@@ -115,7 +115,6 @@ struct restore_point_state {
 
 /* *out must be zeroed before; call restore_point_state_close() in any case. ERROR_CORRUPT: the
  * state is damaged; ERROR_UNSUPPORTED: a newer program wrote it. */
-enum error restore_point_state_open(int fd, struct restore_point_state *out, struct reason *why);
 enum error restore_point_state_open_named(struct backup_store *store, const char *name,
                                           struct restore_point_state *out, struct reason *why);
 void restore_point_state_close(struct restore_point_state *state);

@@ -24,8 +24,6 @@
 #define HOLD_FOR "1h"
 constexpr unsigned RENEW_MS = 5 * 60 * 1000;
 constexpr unsigned ANSWERED_MS = 5000;
-constexpr int DATE_SLACK_MS =
-    5000; /* The header Date has only whole seconds, and takes time to arrive. */
 constexpr size_t REFUSAL_MAX = 64 * 1024;
 
 struct server {
@@ -149,19 +147,10 @@ struct saving {
     struct blocking *http;
     int fd;
     uint64_t size;
-    int64_t skew_ms;       /* How far the node's clock is ahead of ours. */
     struct buffer refusal; /* The start of an answer that is not a state. */
     enum error error;      /* The result of writing the file. */
     struct reason why;
 };
-
-static int64_t skew_of(const struct blocking *http)
-{
-    time_t date = curl_getdate(blocking_answer_header(http, "Date", 0), NULL);
-    int64_t skew_ms = (int64_t)date * 1000 - (int64_t)clock_wall_ms();
-
-    return date > 0 && llabs(skew_ms) > DATE_SLACK_MS ? skew_ms : 0;
-}
 
 static size_t save_cb(char *data, size_t one, size_t n, void *arg)
 {
@@ -173,9 +162,6 @@ static size_t save_cb(char *data, size_t one, size_t n, void *arg)
     if (status != 200) {
         buffer_append(&saving->refusal, bytes_of(data, n));
         return n;
-    }
-    if (saving->size == 0) {
-        saving->skew_ms = skew_of(saving->http);
     }
     saving->error = durable_write_at(saving->fd, bytes_of(data, n), saving->size, &saving->why);
     saving->size += n;
@@ -204,6 +190,18 @@ static enum error judge(const struct server *server, const struct saving *saving
 
 /* An interrupted download cannot be resumed: the next request returns a later state, from its
  * beginning. */
+static enum error read_state_size(const struct blocking *http, struct saved_state *out,
+                                  struct reason *why)
+{
+    struct bytes text = bytes_of_string(blocking_answer_header(http, STATE_SIZE_HEADER, 0));
+
+    return bytes_to_uint(text, &out->state_size) == OK && out->state_size < out->size
+               ? OK
+               : fail(why, ERROR_UNSUPPORTED,
+                      "the node sent no inventory of its content: if it runs a version before "
+                      "0.11, make the backup with the caisson program of that version");
+}
+
 enum error server_save_state(struct server *server, int fd, struct saved_state *out,
                              struct reason *why)
 {
@@ -215,7 +213,6 @@ enum error server_save_state(struct server *server, int fd, struct saved_state *
     snprintf(path, sizeof path, "%s/state?inventory=true", server->path);
     while (is_again) {
         struct saving saving = {.fd = fd};
-        uint64_t asked_ms = clock_wall_ms();
 
         if (ftruncate(fd, 0) != 0) {
             return fail(why, ERROR_IO, "the metadata snapshot cannot be written");
@@ -227,14 +224,8 @@ enum error server_save_state(struct server *server, int fd, struct saved_state *
         curl_easy_setopt(saving.http->easy, CURLOPT_WRITEDATA, &saving);
         (void)blocking_run(saving.http, NULL);
         error = judge(server, &saving, why);
-        *out = (struct saved_state){.size = saving.size,
-                                    .time_ms = asked_ms + (uint64_t)saving.skew_ms};
-        if (bytes_to_uint(
-                bytes_of_string(blocking_answer_header(saving.http, STATE_SIZE_HEADER, 0)),
-                &out->state_size) != OK ||
-            out->state_size > out->size) {
-            out->state_size = out->size;
-        }
+        *out = (struct saved_state){.size = saving.size};
+        error = error != OK ? error : read_state_size(saving.http, out, why);
         is_again = error == ERROR_UNAVAILABLE && endpoint_pause(saving.http, &tries);
         buffer_release(&saving.refusal);
         blocking_free(saving.http);

@@ -31,10 +31,8 @@ enum error server_go_on(struct server *server, struct reason *why);
 bool server_answers(struct server *server);
 
 struct saved_state {
-    uint64_t size; /* The size of all that was written. */
-    uint64_t
-        state_size; /* The rest is the inventory, which a node before version 0.9 does not send. */
-    uint64_t time_ms; /* When it was requested, roughly by the node's clock. */
+    uint64_t size;       /* The size of all that was written. */
+    uint64_t state_size; /* The rest is the inventory. */
 };
 /* Write the current state of the cluster to the file, followed by its inventory. */
 enum error server_save_state(struct server *server, int fd, struct saved_state *out,

@@ -5,8 +5,6 @@
 #include "base/memory.h"
 #include "cli/backup/restore_point.h"
 #include "cli/backup/server.h"
-#include "store/catalog/catalog_read.h"
-#include "store/catalog/table.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -71,24 +69,6 @@ static enum error parse(struct state_inventory *out, enum contents_scope scope, 
     return contents_of_inventory(buffer_view(&out->text), scope, &out->head, &out->contents, why);
 }
 
-/* For a node that sends no inventory. Its level is one that this program can open. */
-static enum error make_text(int fd, uint64_t time_ms, struct buffer *out, struct reason *why)
-{
-    struct restore_point_state state = {.catalog = NULL};
-    struct catalog_txn txn;
-    struct digest digest;
-    enum error error = digest_of_file(fd, &digest, why);
-
-    error = error != OK ? error : restore_point_state_open(fd, &state, why);
-    if (error == OK) {
-        catalog_read(state.catalog, &txn);
-        error = inventory_write(&txn, time_ms, &digest, append, out);
-        catalog_read_end(&txn);
-    }
-    restore_point_state_close(&state);
-    return error;
-}
-
 enum error state_inventory_fetch(struct server *server, int fd, enum contents_scope scope,
                                  struct state_inventory *out, struct reason *why)
 {
@@ -99,8 +79,7 @@ enum error state_inventory_fetch(struct server *server, int fd, enum contents_sc
     if (error != OK) {
         return error;
     }
-    error = saved.state_size < saved.size ? read_from(fd, saved.state_size, append, &out->text, why)
-                                          : make_text(fd, saved.time_ms, &out->text, why);
+    error = read_from(fd, saved.state_size, append, &out->text, why);
     if (error == OK && ftruncate(fd, (off_t)saved.state_size) != 0) {
         error = fail_errno(why, errno, "write the metadata snapshot");
     }

@@ -227,8 +227,7 @@ int lost_changes_forget(const struct cli_args *args)
     struct cli_reply reply;
     int code = cli_request(args->client, &(struct cli_call){.method = "GET", .path = PATH}, &reply);
 
-    /* A server of version 0.8 has no reports. */
-    if (code == CLI_OK && reply.status != 404) {
+    if (code == CLI_OK) {
         code = cli_reply_check(&reply);
     }
     if (code == CLI_OK) {

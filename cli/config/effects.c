@@ -64,7 +64,7 @@ static json_t *draft_of(const json_t *settings, const json_t *change)
 }
 
 /* The previews of the plan's retention rules in their order, which the caller owns. NULL if the
- * server gives none, as those of earlier versions do. */
+ * server gives none. */
 static json_t *preview_rules(const struct cli_client *client, const json_t *settings,
                              const json_t *plan)
 {

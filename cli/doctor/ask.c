@@ -16,7 +16,7 @@ void findings_unanswered(const char *path, const struct cli_reply *reply, struct
 {
     const struct doctor_finding *worst = findings_worst(out);
 
-    /* 404: a node of an earlier version. 503: what is bad already explains it. */
+    /* 404: a node of 0.11 lacks the route. 503: what is bad already explains it. */
     if (reply->status == 401 || reply->status == 403 || reply->status == 404 ||
         (reply->status == 503 && worst != NULL && worst->level == FINDING_BAD)) {
         return;

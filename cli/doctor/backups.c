@@ -40,12 +40,9 @@ static bool is_first_overdue(uint64_t created_ms, uint64_t now_ms, struct findin
 
 void backups_find(const json_t *cluster, uint64_t now_ms, struct findings *out)
 {
-    const json_t *partial = json_object_get(cluster, "last_partial_backup");
     uint64_t complete_ms = cli_time_of(json_object_get(cluster, "last_backup")),
-             partial_ms = cli_time_of(partial);
-    /* Nodes of version 0.8 do not report partial backups, which need a bucket. */
-    bool has_partials = partial != NULL ? partial_ms > complete_ms
-                                        : json_object_get(cluster, "bucket") != NULL;
+             partial_ms = cli_time_of(json_object_get(cluster, "last_partial_backup"));
+    bool has_partials = partial_ms > complete_ms;
 
     if (complete_ms == 0 &&
         is_first_overdue(cli_time_of(json_object_get(cluster, "created")), now_ms, out)) {

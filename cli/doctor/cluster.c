@@ -21,10 +21,6 @@ constexpr int SLOW_SYNC_US = 200000;
 constexpr int DISK_SOON_PART = 10; /* Percent of free space. */
 constexpr int DISK_BAD_PART = 3;
 constexpr int MEMBERS_MAX = 64;
-/* Blobs with too few copies that current pushes may explain, and their age; only for nodes of
- * earlier versions, which list no problems. */
-constexpr int UNDER_WAY_MOST = 100;
-constexpr int UNDER_WAY_SECONDS = 300;
 
 static const char *name_of(const json_t *object)
 {
@@ -90,7 +86,6 @@ static const json_t *answering_member(const json_t *cluster)
     return NULL;
 }
 
-/* This does not use the list of problems, because earlier versions report none for it. */
 bool cluster_is_joining(const json_t *cluster)
 {
     return json_member_string(json_object_get(cluster, "node"), "id") != NULL &&
@@ -99,11 +94,6 @@ bool cluster_is_joining(const json_t *cluster)
 
 /* --- the cluster's own list of problems (node/api/cluster/cluster_health.h)
  * -------------------------- */
-
-static bool lists_problems(const json_t *cluster)
-{
-    return json_is_array(json_object_get(cluster, "problems"));
-}
 
 static bool is_of_kind(const json_t *problem, const char *kind)
 {
@@ -308,11 +298,6 @@ static void find_members(const json_t *cluster, struct findings *out)
             find_no_quorum(members, out);
         }
         findings_fix(out, "%s", advice);
-    } else if (n > 0 && !lists_problems(cluster)) {
-        findings_add(out, FINDING_BAD, "members", "%s %s not reachable", names,
-                     n == 1 ? "is" : "are");
-        findings_fix(out, "On that machine, run systemctl status caisson. If the node is running, "
-                          "its cluster ports are blocked or its address has changed.");
     }
     find_problems(cluster, out);
     if (n == 0 && findings_count(out) == n_before) {
@@ -375,7 +360,7 @@ void cluster_time_find(const json_t *cluster, uint64_t now_ms, struct findings *
     uint64_t apart_ms = time_ms > now_ms ? time_ms - now_ms : now_ms - time_ms;
     char text[DURATION_TEXT_MAX];
 
-    if (time_ms == 0) { /* Older versions do not report it. */
+    if (time_ms == 0) {
         return;
     }
     if (apart_ms > APART_MOST_MS) {
@@ -460,61 +445,6 @@ static void find_versions(const json_t *members, struct findings *out)
                 out, "Upgrade the older nodes. New features require the new version on all nodes.");
             return;
         }
-    }
-    json_array_foreach(members, i, member)
-    {
-        if (bytes_equal_string(json_member_bytes(member, "health"), "not_reported")) {
-            findings_add(out, FINDING_SOON, "versions",
-                         "%s runs an earlier version, which does not report on its disk and links",
-                         name_of(member));
-            findings_fix(out, "Upgrade that node.");
-        }
-    }
-}
-
-/* For a node that lists no problems. Pushes wait for two copies, and further copies follow, so a
- * cluster in use always has some blobs with too few copies. */
-static bool is_under_way(const json_t *cluster)
-{
-    const json_t *repair = json_object_get(cluster, "repair");
-    int64_t few = json_member_int(cluster, "under_replicated", 0);
-    char names[160];
-
-    return few > 0 && few <= UNDER_WAY_MOST &&
-           json_member_int(cluster, "under_replicated_seconds", 0) <= UNDER_WAY_SECONDS &&
-           json_member_int(repair, "lost_blobs", 0) == 0 &&
-           !json_is_true(json_object_get(repair, "is_full")) &&
-           json_member_string(repair, "write_failure") == NULL &&
-           list_unreachable(json_object_get(cluster, "members"), names, sizeof names) == 0;
-}
-
-/* For a node that lists no problems. It knows only its own difficulties with storing copies. */
-static void find_content(const json_t *cluster, struct findings *out)
-{
-    const json_t *repair = json_object_get(cluster, "repair");
-    const char *failure = json_member_string(repair, "write_failure");
-    int64_t lost = json_member_int(repair, "lost_blobs", 0);
-    int64_t few = json_member_int(cluster, "under_replicated", 0) - lost;
-
-    if (lost > 0) {
-        findings_add(out, FINDING_BAD, "content", "%" PRId64 " blob%s no intact copy on any node",
-                     lost, lost == 1 ? " has" : "s have");
-        findings_fix(
-            out, "Run caisson cluster status to list the affected images, then push them again.");
-    }
-    if (json_is_true(json_object_get(repair, "is_full"))) {
-        findings_add(out, FINDING_BAD, "content", "%s has no space for its share of the copies",
-                     name_of(json_object_get(cluster, "node")));
-        findings_fix(out, "Delete images and run `caisson gc run --now`, or add a node.");
-    }
-    if (failure != NULL) {
-        findings_add(out, FINDING_BAD, "content", "%s cannot store copies: %s",
-                     name_of(json_object_get(cluster, "node")), failure);
-        findings_fix(out, "Check its disk and its data directory. The node retries automatically.");
-    }
-    if (few > 0 && !is_under_way(cluster)) {
-        findings_add(out, FINDING_SOON, "content", "%" PRId64 " blob%s too few copies", few,
-                     few == 1 ? " has" : "s have");
     }
 }
 
@@ -610,8 +540,9 @@ void cluster_find(const json_t *cluster, struct findings *out)
         return;
     }
     find_members(cluster, out);
-    if (!lists_problems(cluster)) {
-        find_content(cluster, out);
+    if (json_object_get(cluster, "problems") == NULL) {
+        findings_add(out, FINDING_SOON, "versions", "this node's version is too old to be checked");
+        findings_fix(out, "Upgrade all nodes.");
     }
     json_array_foreach(members, i, member)
     {
@@ -624,7 +555,7 @@ void cluster_find(const json_t *cluster, struct findings *out)
     find_unfenced(json_object_get(cluster, "unfenced"), out);
     /* A single node is a choice, not a problem. */
     if (json_is_false(json_object_get(redundancy, "yes")) && cluster_count_active(cluster) > 1 &&
-        findings_count(out) == n_before && (lists_problems(cluster) || !is_under_way(cluster))) {
+        findings_count(out) == n_before) {
         findings_add(out, FINDING_SOON, "members", "the cluster cannot lose a node now: %s",
                      why != NULL ? why : "see caisson cluster status");
     }

@@ -4,7 +4,7 @@
 #include <jansson.h>
 
 /* Unused content that garbage collection does not remove yet. preview is a borrowed answer of
- * GET /api/v1/gc/preview. In that of an older server, nothing waits. */
+ * GET /api/v1/gc/preview. */
 
 struct cli_client;
 struct findings;

@@ -63,9 +63,7 @@ static void find_on_member(const json_t *member, const json_t *answer, struct fi
                           "that node as --server.");
     } else if (jobs == NULL && answer != NULL) {
         findings_add(out, FINDING_GOOD, "job",
-                     "the background jobs on %s were not checked: it did not respond, or runs an "
-                     "earlier version",
-                     name);
+                     "the background jobs on %s were not checked: it did not respond", name);
         findings_mark_skipped(out);
     }
 }

@@ -92,7 +92,7 @@ static void find_blocked(const json_t *scanner, struct findings *out)
     }
     if (n > 0) {
         findings_add(out, FINDING_SOON, "scanner",
-                     "%s has only workers of an earlier version; from feature level 8 on, their "
+                     "%s has only workers of an earlier version; their "
                      "results are incomplete and block the pipeline%s %s",
                      cli_text(scanner, "name"), cli_plural((int64_t)n), names);
         findings_fix(out,

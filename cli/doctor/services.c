@@ -56,6 +56,6 @@ void services_find(const json_t *answer, struct findings *out)
                      BYTES_FMT
                      " did not report whether it can use webhooks, directories and issuers",
                      BYTES_ARG(json_bytes(item)));
-        findings_fix(out, "If it runs an earlier version, upgrade it. Otherwise see its log.");
+        findings_fix(out, "See its log.");
     }
 }

@@ -106,7 +106,6 @@ static bool is_ready(struct wait *wait, unsigned node, const json_t *view)
     json_array_foreach(json_object_get(view, "members"), i, member)
     {
         const char *role = json_member_string(member, "role");
-        /* Earlier versions have no "votes", and all their members vote. */
         bool votes = !json_is_false(json_object_get(member, "votes"));
 
         if (cli_member_is_standby(member)) {

@@ -93,7 +93,6 @@ static void note(struct drill_watcher *watcher, const json_t *view, uint64_t ask
     uv_mutex_unlock(&watch->lock);
 }
 
-/* False for a node of an earlier version, which neither reports its health nor tests its disk. */
 static bool reports_bad_disk(const struct drill_watcher *watcher, const json_t *view)
 {
     const char *own_id = watcher->watch->setup->nodes[watcher->node].id;

@@ -228,11 +228,10 @@ static bool wait_for_layers(const struct cli_client *client, json_t **promotion)
 }
 
 /* key: the user's, if the first attempt was answered; otherwise NULL. A key that was used before
- * returns the old promotion, whatever its state is now. Nodes of version 0.9 know only that kind of
- * repetition, and do not name it. */
+ * returns the old promotion, whatever its state is now. */
 static void report_repeat(const json_t *promotion, const char *key)
 {
-    const char *repetition = cli_text_or(promotion, "repetition", "key");
+    const char *repetition = cli_text(promotion, "repetition");
 
     if (!json_is_true(json_object_get(promotion, "is_repeat"))) {
         return;

@@ -10,8 +10,7 @@
     "On %s, compare DNS, the firewall, outbound_proxy, remote_networks, remote_ca and the files "  \
     "in remote_credentials with those of the other nodes. These fetch the images in the meantime."
 #define REMOTE_NODE_UNKNOWN                                                                        \
-    "the result on %s is unknown, because a node that is down or of an earlier version cannot be " \
-    "asked"
+    "the result on %s is unknown, because a node that is down cannot be asked"
 
 constexpr int REMOTE_NODES_TEXT_MAX = 256;
 
@@ -21,7 +20,7 @@ struct remote_nodes {
     bool has_good;
 };
 
-/* nodes: [{"node", "ok", "trouble"}], or NULL from a server of an earlier version. */
+/* nodes: [{"node", "ok", "trouble"}], or NULL. */
 void remote_nodes_read(const json_t *nodes, struct remote_nodes *out);
 
 #endif

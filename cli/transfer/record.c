@@ -41,9 +41,8 @@ static bool send_names(const struct cli_client *client, const char *kind, const 
                                                     source_json(source), "repositories",
                                                     names_taken)};
     struct cli_reply reply;
-    /* 404: a member of an earlier version, which has no such records. */
     bool is_done = cli_request(client, &call, &reply) == CLI_OK &&
-                   (reply.status == 404 || cli_reply_check(&reply) == CLI_OK);
+                   cli_reply_check(&reply) == CLI_OK;
 
     cli_reply_release(&reply);
     return is_done;

@@ -75,8 +75,7 @@ void lockout_guard_close(struct lockout_guard *guard)
 
 /* --- this node -------------------------------------------------------------------------------- */
 
-/* On GUESS_NEW, the guess counts from now on. The asking node applies the limit to its tally; those
- * of older versions (vote 0) leave that to each member. */
+/* On GUESS_NEW, the guess counts from now on. The asking node applies the limit to its tally. */
 static enum guess_decision judge(struct lockout_guard *guard, const struct guess *guess,
                                  uint64_t vote, struct guess_tally *tally, uint64_t *retry_ms)
 {
@@ -86,8 +85,8 @@ static enum guess_decision judge(struct lockout_guard *guard, const struct guess
     uv_mutex_lock(&guard->lock);
     now_ms = clock_monotonic_ms(); /* Read under the lock: not before the time of a stored guess. */
     failed_attempts_tally(guard->failed_attempts, guess, now_ms, tally);
-    decision = failed_attempts_judge(guard->failed_attempts, guess,
-                                     FAILED_ATTEMPTS_MAX + (vote != 0), now_ms, retry_ms);
+    decision = failed_attempts_judge(guard->failed_attempts, guess, FAILED_ATTEMPTS_MAX + 1, now_ms,
+                                     retry_ms);
     if (decision == GUESS_NEW) {
         failed_attempts_add(guard->failed_attempts, guess, vote, false, now_ms);
     }
@@ -100,7 +99,7 @@ static void record(struct lockout_guard *guard, const uint8_t pair[16],
 {
     struct guess guess;
 
-    PRE(gossip >= GOSSIP_GUESS && gossip <= GOSSIP_GUESS_LOST);
+    PRE(gossip >= GOSSIP_GUESS_WRONG && gossip <= GOSSIP_GUESS_LOST);
     memcpy(&guess, pair, sizeof guess);
     uv_mutex_lock(&guard->lock);
     if (gossip == GOSSIP_GUESS_WORKED) {
@@ -108,16 +107,9 @@ static void record(struct lockout_guard *guard, const uint8_t pair[16],
     } else if (gossip == GOSSIP_GUESS_LOST) {
         failed_attempts_remove(guard->failed_attempts, &guess, vote);
     } else {
-        failed_attempts_add(guard->failed_attempts, &guess, vote, gossip == GOSSIP_GUESS_WRONG,
-                            clock_monotonic_ms());
+        failed_attempts_add(guard->failed_attempts, &guess, vote, true, clock_monotonic_ms());
     }
     uv_mutex_unlock(&guard->lock);
-}
-
-void lockout_guard_hear(struct lockout_guard *guard, const uint8_t pair[16],
-                        enum login_gossip_kind gossip)
-{
-    record(guard, pair, gossip, 0);
 }
 
 struct hearing {
@@ -131,9 +123,9 @@ static void hear_vote(void *data, const uint8_t pair[16], enum login_gossip_kind
     struct hearing *hearing = data;
     uint64_t vote = 0;
 
-    hearing->is_good = hearing->is_good && gossip >= GOSSIP_GUESS && gossip <= GOSSIP_GUESS_LOST &&
-                       hearing->votes.size >= 16 &&
-                       hex_parse_u64(bytes_slice(hearing->votes, 0, 16), &vote);
+    hearing->is_good = hearing->is_good && gossip >= GOSSIP_GUESS_WRONG &&
+                       gossip <= GOSSIP_GUESS_LOST && hearing->votes.size >= 16 &&
+                       hex_parse_u64(bytes_slice(hearing->votes, 0, 16), &vote) && vote != 0;
     if (hearing->is_good) {
         hearing->votes = bytes_slice(hearing->votes, 16, hearing->votes.size);
         record(hearing->guard, pair, gossip, vote);
@@ -178,7 +170,7 @@ unsigned lockout_guard_answer(struct lockout_guard *guard, struct bytes text, st
     struct guess guess;
     uint64_t vote = 0;
 
-    if (!hex_parse(text, pair, sizeof pair) || (id.size > 0 && !hex_parse_u64(id, &vote))) {
+    if (!hex_parse(text, pair, sizeof pair) || !hex_parse_u64(id, &vote) || vote == 0) {
         return 0;
     }
     memcpy(&guess, pair, sizeof guess);
@@ -302,14 +294,6 @@ static void begin(struct guess_vote *vote)
     }
 }
 
-/* Nodes of older versions do not know this request, and so agree to everything. */
-static bool has_agreed(const struct peer_request *request)
-{
-    unsigned status = peer_status(request);
-
-    return status == statuses[GUESS_NEW] || status == 404;
-}
-
 static void answered_cb(struct peer_request *request, enum error error, const struct reason *)
 {
     struct guess_vote *vote = request->data;
@@ -330,7 +314,7 @@ static void answered_cb(struct peer_request *request, enum error error, const st
         }
     }
     vote->is_counted = true; /* Even without an answer. */
-    if (error != OK || !has_agreed(request)) {
+    if (error != OK || peer_status(request) != statuses[GUESS_NEW]) {
         vote->n_failed++;
     } else if (hex_parse(bytes_of_string(peer_answer_header(request, GUESS_TALLY_HEADER)),
                          (uint8_t *)&tally, sizeof tally)) {

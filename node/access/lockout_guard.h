@@ -70,11 +70,8 @@ void lockout_guard_settle(const struct guess_vote *vote, enum login_gossip_kind 
 /* Record the answers that another node reported: its gossip, with the ids of their votes
  * (login_gossip_tell_vote()). False: malformed. */
 bool lockout_guard_hear_votes(struct lockout_guard *guard, struct bytes gossip, struct bytes votes);
-/* Record an answer that a node of an older version reported. */
-void lockout_guard_hear(struct lockout_guard *guard, const uint8_t pair[16],
-                        enum login_gossip_kind gossip);
 /* Returns the HTTP status of the answer to another node's vote, or 0 if it is malformed. text: the
- * path after GUESS_PATH, a guess in hex. id: the vote's, in hex; empty from older versions. Adds
+ * path after GUESS_PATH, a guess in hex. id: the vote's, in hex. Adds
  * the earlier attempts to tally. */
 unsigned lockout_guard_answer(struct lockout_guard *guard, struct bytes text, struct bytes id,
                               struct guess_tally *tally, uint64_t *retry_ms);

@@ -25,10 +25,9 @@
 /* A pair in hex, then the sign of the event. */
 constexpr int ITEM_SIZE = 33;
 #define TARGET_SIZE (sizeof LOGIN_GOSSIP_PATH "?votes=" + LOGIN_GOSSIP_MAX * (ITEM_SIZE + 16))
-static const char signs[GOSSIP_KINDS] = {[GOSSIP_WRONG] = '-',        [GOSSIP_WORKED] = '+',
-                                         [GOSSIP_GUESS] = '_',        [GOSSIP_GUESS_WRONG] = '~',
-                                         [GOSSIP_GUESS_WORKED] = '.', [GOSSIP_GUESS_LOST] = '*',
-                                         [GOSSIP_REFUSED] = '!'};
+static const char signs[GOSSIP_KINDS] = {[GOSSIP_WRONG] = '-',       [GOSSIP_WORKED] = '+',
+                                         [GOSSIP_GUESS_WRONG] = '~', [GOSSIP_GUESS_WORKED] = '.',
+                                         [GOSSIP_GUESS_LOST] = '*',  [GOSSIP_REFUSED] = '!'};
 
 struct login_gossip {
     uv_mutex_t lock;                           /* Protects everything except requests. */

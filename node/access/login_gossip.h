@@ -23,7 +23,6 @@ void login_gossip_close(struct login_gossip *gossip);
 enum login_gossip_kind {
     GOSSIP_WRONG,
     GOSSIP_WORKED,
-    GOSSIP_GUESS, /* A directory is about to be asked; only older versions send this. */
     GOSSIP_GUESS_WRONG,
     GOSSIP_GUESS_WORKED,
     GOSSIP_GUESS_LOST, /* The directory did not answer. */
@@ -35,7 +34,7 @@ enum login_gossip_kind {
 void login_gossip_tell(struct login_gossip *gossip, struct worker *worker, const uint8_t pair[16],
                        enum login_gossip_kind kind);
 /* The same for an event of a vote (node/access/lockout_guard.h). The ids of a message's events are
- * in its query "votes", 16 hex digits each, which older versions ignore. Use one of the two
+ * in its query "votes", 16 hex digits each. Use one of the two
  * functions for all events of a queue. */
 void login_gossip_tell_vote(struct login_gossip *gossip, struct worker *worker,
                             const uint8_t pair[16], enum login_gossip_kind kind, uint64_t vote);

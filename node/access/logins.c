@@ -29,7 +29,6 @@
 #include "node/access/directory_login.h"
 #include "node/access/issuers/jwt.h"
 #include "node/access/job_login.h"
-#include "node/access/lockout_guard.h"
 #include "node/access/login_gossip.h"
 #include "node/access/robot_key.h"
 #include "node/access/timing_mask.h"
@@ -130,8 +129,6 @@ static void hear(void *data, const uint8_t pair[16], enum login_gossip_kind kind
         attempts_heard(logins->attempts, pair, clock_monotonic_ms());
     } else if (kind == GOSSIP_REFUSED) {
         timing_mask_hear(logins->timing_mask, pair);
-    } else {
-        lockout_guard_hear(directory_logins_guard(logins->external), pair, kind);
     }
 }
 

@@ -13,10 +13,10 @@
  *   {"from", "cluster"              the ids of the old and the new cluster
  *    "site", "address"              the site that took over, and its founder's address for clients
  *    "term", "index", "committed"   the end of the old log at the founder
- *    "stamp"                        that of its last command; version 0.8 leaves it out
+ *    "stamp"                        that of its last command; a stored notice of 0.8 lacks it
  *    "ca"                           the old CAs, by which a sender knows the old members
  *    "bridges"                      lead to the signing CA, for a member that missed `ca rotate`;
- *                                   version 0.9 leaves them out
+ *                                   a stored notice of 0.9 lacks them
  *    "members": [{"id", "name", "address"}]   all but the founder, with their data addresses
  *    "recovery": {"before"}         only after a recovery; "members" then has only those that it
  *                                   has reached, so that they pass the notice to no others}

@@ -85,7 +85,7 @@ static json_t *audit_after(struct catalog_txn *txn, struct parting *parting)
         json_t *entry = audit_entry_json(txn, &record, true);
 
         json_object_set_new(entry, "sentence", audit_sentence_json(txn, &record));
-        /* Scripts for version 0.8 select by this key, and any lost change can matter. */
+        /* Scripts select by this key, and any lost change can matter. */
         json_object_set_new(entry, "is_urgent", json_true());
         json_array_append_new(list, entry);
     }

@@ -102,7 +102,8 @@ static void follow_cluster(struct cluster_files *files, const struct config *con
 {
     struct node_identity *identity = &files->identity;
     char names[sizeof identity->tls_names], *rest = names, *name;
-    /* A version before 0.12 serves TLS only with a certificate, whose hosts it sends. */
+    /* A member of 0.11 omits "plain_http". It serves TLS only with a certificate, whose hosts it
+     * sends. */
     enum plain_http theirs = plain_http_of(
         json_member_string(body, "plain_http"),
         json_object_get(body, "tls_hosts") != NULL ? PLAIN_HTTP_NEVER : PLAIN_HTTP_ALWAYS);
@@ -301,14 +302,7 @@ static enum error ask_peer(struct join *join, const char *address, struct reason
     if (error == OK && json_parse(buffer_view(&answer), ANSWER_MAX, &body, NULL) != OK) {
         body = NULL;
     }
-    if (error == OK && status == 404 && has_labels(join)) {
-        error = fail(why, ERROR_INVALID,
-                     "its version does not support zones, weights or nodes without a vote: upgrade "
-                     "all nodes first");
-    } else if (error == OK && status == 404 && join->options->is_witness) {
-        error = fail(why, ERROR_INVALID,
-                     "its version does not support witnesses: upgrade all nodes first");
-    } else if (error == OK && status == 403 && has_secret) {
+    if (error == OK && status == 403 && has_secret) {
         error = fail(why, ERROR_UNAVAILABLE, "its join secret has just changed");
     } else if (error == OK) {
         error = status == 201 ? take_answer(join->files, body, why) : refusal(status, body, why);

@@ -46,7 +46,7 @@ struct join_options {
      * configuration states (NULL: nothing), and unless its identity asks for plain HTTP. */
     const struct config *config;
     /* Unless this is NULL, the hosts in the member's certificate for clients are appended to it, as
-     * tls_chain_hosts() lists them. Members of version 0.8 and earlier do not send them. */
+     * tls_chain_hosts() lists them. */
     struct buffer *tls_hosts;
 };
 

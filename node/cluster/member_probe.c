@@ -50,7 +50,7 @@ static void ask_for_original(struct data_state *data_state, const char *address)
     member_calls_release(&original, 1);
 }
 
-/* Earlier versions did not store the listener. */
+/* An old node.json has no listener. */
 static const char *listener_of(const struct node_identity *identity)
 {
     return identity->data_listen[0] != '\0' ? identity->data_listen : identity->data_address;

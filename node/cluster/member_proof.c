@@ -58,16 +58,6 @@ static bool add(json_t *answer, const char *field, const json_t *cluster, struct
     return json_object_set_new(answer, field, json_string(text)) == 0;
 }
 
-static bool is_right(const json_t *answer, const char *field, const json_t *cluster,
-                     struct bytes key_sha256, struct bytes nonce)
-{
-    uint8_t given[PROOF_SIZE], wanted[PROOF_SIZE];
-
-    return hex_parse(json_member_bytes(answer, field), given, sizeof given) &&
-           proof_of(answer, cluster, key_sha256, nonce, wanted) &&
-           password_hash_equal(given, wanted);
-}
-
 bool member_proof_add(json_t *answer, struct bytes key_sha256, struct bytes nonce)
 {
     const json_t *cluster = json_object_get(answer, "cluster");
@@ -79,7 +69,10 @@ bool member_proof_add(json_t *answer, struct bytes key_sha256, struct bytes nonc
 bool member_proof_is_right(const json_t *answer, struct bytes key_sha256, struct bytes nonce)
 {
     const json_t *cluster = json_object_get(answer, "cluster");
+    uint8_t given[PROOF_SIZE], wanted[PROOF_SIZE];
 
-    return is_right(answer, cluster != NULL ? "cluster_proof" : "proof", cluster, key_sha256,
-                    nonce);
+    return cluster != NULL &&
+           hex_parse(json_member_bytes(answer, "cluster_proof"), given, sizeof given) &&
+           proof_of(answer, cluster, key_sha256, nonce, wanted) &&
+           password_hash_equal(given, wanted);
 }

@@ -18,7 +18,7 @@
  * address, not for its own.
  *
  * A cluster that was restored from a backup has the same keys, but another id. "cluster_proof" is a
- * second HMAC that also covers the id. Earlier versions send and check only "proof". */
+ * second HMAC that also covers the id, and is the one that the command checks. */
 
 #define MEMBER_PROOF_PATH "/api/v1/cluster/proof"
 constexpr int MEMBER_PROOF_KEY_SIZE = 8;    /* Bytes of the key's SHA-256 in the question. */
@@ -27,8 +27,7 @@ constexpr int MEMBER_PROOF_NONCE_SIZE = 32; /* Bytes. */
 /* Add both proofs to an answer that has the other fields. nonce: in hex. False: they are
  * malformed. */
 bool member_proof_add(json_t *answer, struct bytes key_sha256, struct bytes nonce);
-/* Does the answer, which may be any JSON or NULL, have the right proof? If it has "cluster", that
- * must be proven, too. */
+/* Does the answer, which may be any JSON or NULL, have the right "cluster_proof"? */
 bool member_proof_is_right(const json_t *answer, struct bytes key_sha256, struct bytes nonce);
 
 #endif

@@ -167,11 +167,6 @@ enum error survey_refuse_newer(const struct reason *description, struct reason *
 
 /* --- who can restart -------------------------------------------------------------------------- */
 
-bool survey_tells_readiness(const struct member_call *member)
-{
-    return json_object_get(member->answer, "level") != NULL;
-}
-
 static enum error check_space(const struct member_call *member, const struct member_call *founder,
                               struct reason *why)
 {
@@ -179,7 +174,7 @@ static enum error check_space(const struct member_call *member, const struct mem
     uint64_t needed = own > sent ? own : sent, available = number_of(member, "free_bytes");
     char needed_text[BYTE_SIZE_TEXT_MAX], available_text[BYTE_SIZE_TEXT_MAX];
 
-    if (!survey_tells_readiness(member) || available >= needed) {
+    if (available >= needed) {
         return OK;
     }
     byte_size_format(needed, needed_text);

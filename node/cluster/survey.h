@@ -21,7 +21,7 @@
  *        "addresses"                    the data address of each member, by its id
  *        "client_change_ms"}            see store/catalog/audit/client_change.h; 0 if none
  *
- * Version 0.8 sends only the first four, 0.9 lacks the last four, and 0.10 the last one. All
+ * All
  * functions but survey_ask() are pure. */
 
 #define SURVEY_PATH "/internal/v1/take-over"
@@ -69,8 +69,6 @@ void survey_describe_newer(const struct member_call *newer, const char *own_name
 /* Turns those sentences into the refusal, and returns ERROR_CONFLICT. */
 enum error survey_refuse_newer(const struct reason *description, struct reason *why);
 
-/* Returns false if the member's version does not report what survey_check_ready() needs. */
-bool survey_tells_readiness(const struct member_call *member);
 /* Returns ERROR_CONFLICT if the member could not restart with the state of the founder, which may
  * be the member itself. Both must have answered. */
 enum error survey_check_ready(const struct member_call *member, const struct member_call *founder,

@@ -163,7 +163,6 @@ static enum error check_readiness(struct take_over *take_over, const json_t *pla
 
     for (size_t i = 0; i < take_over->n_in_site && error == OK; i++) {
         if (!take_over->is_absent[i]) {
-            take_over->is_unchecked[i] = !survey_tells_readiness(&take_over->members[i]);
             error = survey_check_ready(&take_over->members[i], founder, why);
         }
     }

@@ -30,9 +30,8 @@ struct take_over {
     size_t n_in_site, n_members;
     /* The results. */
     char founder[64];
-    bool has_begun;                 /* Members have pledged themselves, in this call or before. */
-    bool is_absent[MEMBERS_MAX];    /* It did not answer the survey. */
-    bool is_unchecked[MEMBERS_MAX]; /* Its version does not report whether it can restart. */
+    bool has_begun;              /* Members have pledged themselves, in this call or before. */
+    bool is_absent[MEMBERS_MAX]; /* It did not answer the survey. */
     struct reason given_up; /* The newer state that is_forced overrides. It is empty if none. */
 };
 

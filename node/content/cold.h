@@ -32,7 +32,7 @@ struct cold_fetch {
 constexpr size_t COLD_SAMPLE_SIZE = 1024 * 1024;
 /* Members ask for one with GET COLD_SAMPLE_PATH DIGEST?object=NUMBER&member=ID, and &quick=1 for
  * is_quick. After a success, the status is 204 and the first header has the hash. The second one is
- * set if the object's digest was checked, which an older version does not do. */
+ * set if the object's digest was checked. */
 #define COLD_SAMPLE_PATH    "/internal/v1/bucket/samples/"
 #define COLD_SAMPLE_HEADER  "X-Caisson-Sample"
 #define COLD_CHECKED_HEADER "X-Caisson-Digest-Checked"

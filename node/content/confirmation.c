@@ -1,5 +1,4 @@
-/* A holder hashes its file. One of an older version cannot be asked for that, so it sends the file,
- * or its last byte for a quick check, and compares that with its sums on the way.
+/* A holder checks its own file (node/content/copy_check.h).
  *
  * A sample of an object is read and compared with this node's file. The first time, the reader
  * also checks the digest of the whole object (node/content/cold.h).
@@ -59,7 +58,6 @@ struct confirmation {
     uint64_t holder; /* 0: the question is not for a holder. */
     struct peer_request request;
     bool is_requesting;
-    uint64_t n_received;
     struct copy_check check;
     struct cold_sample sample;
     struct pool_work work;
@@ -71,7 +69,7 @@ struct confirmation {
 static void advance(struct confirmation *confirmation);
 
 static void request_start(struct confirmation *confirmation, uint64_t member, const char *target,
-                          uint64_t offset, const struct peer_events *events, uint64_t idle_ms)
+                          const struct peer_events *events, uint64_t idle_ms)
 {
     struct peers *peers = confirmation->options.worker->peers;
 
@@ -81,12 +79,6 @@ static void request_start(struct confirmation *confirmation, uint64_t member, co
         return;
     }
     peer_request_init(&confirmation->request, member, "GET", target, events);
-    if (offset > 0) {
-        char range[64];
-
-        snprintf(range, sizeof range, "bytes=%" PRIu64 "-", offset);
-        peer_request_header(&confirmation->request, "Range", bytes_of_string(range));
-    }
     confirmation->request.idle_ms = idle_ms;
     confirmation->is_requesting = true;
     peer_request_start(peers, &confirmation->request);
@@ -152,50 +144,9 @@ static void own_copy_cb(struct copy_check *check, enum error error)
     holder_answered(container_of(check, struct confirmation, check), true, error == OK);
 }
 
-/* The first byte that a holder of an older version has to send. */
-static uint64_t file_offset(const struct confirmation *confirmation)
-{
-    return confirmation->options.is_quick && confirmation->size > 0 ? confirmation->size - 1 : 0;
-}
-
-static void file_piece_cb(struct peer_request *request, struct bytes piece)
-{
-    container_of(request, struct confirmation, request)->n_received += piece.size;
-}
-
-static void file_done_cb(struct peer_request *request, enum error error, const struct reason *)
-{
-    struct confirmation *confirmation = request_end(request);
-    uint64_t offset = file_offset(confirmation);
-
-    holder_answered(confirmation, error == OK,
-                    error == OK && peer_status(request) == (offset > 0 ? 206 : 200) &&
-                        confirmation->n_received == confirmation->size - offset);
-}
-
-/* A request cannot be used again inside its own event. */
-static void ask_for_file(struct task *task)
-{
-    static const struct peer_events events = {.piece = file_piece_cb, .done = file_done_cb};
-    struct confirmation *confirmation = container_of(task, struct confirmation, task);
-    char target[TARGET_MAX];
-
-    snprintf(target, sizeof target, "/internal/v1/blobs/%s", confirmation->digest);
-    confirmation->n_received = 0;
-    request_start(confirmation, confirmation->holder, target, file_offset(confirmation), &events,
-                  PEER_READ_MS(confirmation->size));
-}
-
 static void check_done_cb(struct peer_request *request, enum error error, const struct reason *)
 {
-    struct confirmation *confirmation = request_end(request);
-
-    if (error == OK && peer_status(request) == 404) {
-        confirmation->task.run = ask_for_file;
-        mailbox_post(&confirmation->options.worker->mailbox, &confirmation->task);
-    } else {
-        holder_answered(confirmation, error == OK, error == OK && peer_status(request) == 204);
-    }
+    holder_answered(request_end(request), error == OK, error == OK && peer_status(request) == 204);
 }
 
 static void ask_holder(struct confirmation *confirmation, uint64_t holder)
@@ -216,7 +167,7 @@ static void ask_holder(struct confirmation *confirmation, uint64_t holder)
     }
     snprintf(target, sizeof target, "/internal/v1/blobs/%s/check?quick=%" PRIu64,
              confirmation->digest, options->is_quick ? confirmation->size : 0);
-    request_start(confirmation, holder, target, 0, &events, PEER_READ_MS(confirmation->size));
+    request_start(confirmation, holder, target, &events, PEER_READ_MS(confirmation->size));
 }
 
 /* --- the object ------------------------------------------------------------------------------- */
@@ -343,7 +294,7 @@ static void own_sample_work_cb(struct pool_work *work)
                  COLD_SAMPLE_PATH "%s?object=%" PRIu64 "&member=%" PRIu64 "%s",
                  confirmation->digest, sample->object, sample->member,
                  sample->is_quick ? "&quick=1" : "");
-        request_start(confirmation, reader, target, 0, &events, OBJECT_READ_MS(sample->size));
+        request_start(confirmation, reader, target, &events, OBJECT_READ_MS(sample->size));
     }
 }
 

@@ -12,7 +12,7 @@
  * any worker.
  *
  * Members ask for it with GET /internal/v1/blobs/DIGEST/check, and add ?quick=SIZE for a quick
- * check. The answer is 204 for a good copy. It is never 404, by which older versions are known. */
+ * check. The answer is 204 for a good copy. */
 
 struct blob_scan;
 struct blob_store;

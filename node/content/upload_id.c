@@ -1,5 +1,5 @@
 /* The 32 digits of a movable id are 8 of its stamp in seconds, 10 random ones, 13 of an HMAC, and
- * MOVABLE. The members of earlier versions forward only ids of this length. */
+ * MOVABLE. */
 
 #include "node/content/upload_id.h"
 

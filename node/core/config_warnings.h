@@ -4,8 +4,7 @@
 struct config;
 
 /* Finds settings that are valid but make a node useless, since it would refuse all uploads, or
- * never finish its work. Calls tell with a sentence for each. The node still runs with them, as
- * earlier versions did. */
+ * never finish its work. Calls tell with a sentence for each. The node still runs with them. */
 void config_warnings(const struct config *config, void (*tell)(void *data, const char *sentence),
                      void *data);
 

@@ -197,7 +197,7 @@ static void read_refusal(const struct source *source, struct reason *why)
     }
     text = json_member_string(error, "message");
     reason_set(why, "%s", text != NULL ? text : "the node that downloads this blob cannot get it");
-    reason = error_reason_of(peer_status(&source->peer), error);
+    reason = error_reason_of(error);
     /* A general reason follows from the error with which this node answers. */
     if (reason != reason_code_parse(json_member_bytes(error, "code"))) {
         why->code = reason;

@@ -58,7 +58,7 @@ bool caller_login_has_ended(struct exchange *exchange, struct reason *why);
 void caller_take_check(struct exchange *exchange, const struct login_check *check);
 /* Take it from the exchange's token, with the limits of the key behind that. */
 void caller_take_token(struct exchange *exchange);
-/* Take it from CREDENTIAL_HEADER, which members of earlier versions do not send. False: the header
+/* Take it from CREDENTIAL_HEADER, if the request has one. False: the header
  * is malformed. */
 bool caller_take_header(struct exchange *exchange);
 

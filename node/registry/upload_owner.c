@@ -202,7 +202,6 @@ static void search_note(struct search *search, uint64_t presence)
     search->has_rival |= presence == UPLOAD_TENTATIVE;
 }
 
-/* name is empty if the origin runs a version before 0.11. */
 static void take_algorithm(struct search *search, const char *name)
 {
     if (search->tentative != NULL && strcmp(name, digest_algorithm_name(DIGEST_SHA512)) == 0) {

@@ -76,11 +76,7 @@ const char *remote_answer_standing(const struct remote_answer *answer)
 
 void remote_answer_set_standing(struct remote_answer *answer, const char *standing)
 {
-    /* An earlier release does not tell whose trouble it is. */
-    bool is_unknown = standing[0] == '\0' && (answer->error == ERROR_UNAVAILABLE ||
-                                              strstr(answer->warning, ": not confirmed ") != NULL);
-
-    answer->is_local = is_unknown || strcmp(standing, "local") == 0;
+    answer->is_local = strcmp(standing, "local") == 0;
     answer->is_gone = strcmp(standing, "gone") == 0;
 }
 

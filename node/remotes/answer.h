@@ -47,12 +47,10 @@ void remote_answer_warn(struct remote_answer *answer, const char *format, ...);
 /* The text of such a warning. */
 void remote_warning_read(const char *header, struct reason *out);
 
-/* Carries is_gone and is_local between members. Earlier releases would refuse another field in the
- * body. */
+/* Carries is_gone and is_local between members. */
 #define REMOTE_STANDING_HEADER "X-Caisson-Standing"
 /* The value of that header, as a literal. */
 const char *remote_answer_standing(const struct remote_answer *answer);
-/* standing: "" from a member of an earlier release. */
 void remote_answer_set_standing(struct remote_answer *answer, const char *standing);
 
 /* Serialize for another member. age_ms: its current age. */

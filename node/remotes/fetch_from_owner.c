@@ -110,9 +110,8 @@ static enum reason_code specific_reason(const struct peer_request *request,
                                         const struct remote_answer *answer)
 {
     struct oci_error general = oci_error_of(answer->error, true);
-    enum reason_code reason = error_reason_read(
-        general.status, bytes_of_string(peer_answer_header(request, REASON_HEADER)),
-        bytes_of_string(answer->why.text));
+    enum reason_code reason =
+        reason_code_parse(bytes_of_string(peer_answer_header(request, REASON_HEADER)));
 
     return reason != general.reason ? reason : REASON_NONE;
 }

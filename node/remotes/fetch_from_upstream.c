@@ -128,7 +128,6 @@ static void answer_unknown(struct upstream_fetch *fetch)
     enum error error = lookup->kind == REMOTE_ASK_TAGS ? ERROR_REPOSITORY_UNKNOWN
                                                        : ERROR_MANIFEST_UNKNOWN;
 
-    /* Members of earlier releases look for the words "or hides it from the remote". */
     reason_set(&why, "%s: its registry has no such %s", fetch->remote,
                fetch->request.answer.is_hidden   ? "repository, or hides it from the remote"
                : lookup->kind == REMOTE_ASK_TAGS ? "repository"

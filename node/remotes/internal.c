@@ -33,7 +33,7 @@ static void answered_cb(struct remote_ask *ask, const struct remote_answer *answ
     buffer_init(&bytes, REMOTE_ANSWER_MAX + 4096);
     remote_answer_write(&bytes, answer, age_ms);
     exchange_set_header(exchange, REMOTE_STANDING_HEADER, "%s", remote_answer_standing(answer));
-    if (answer->error != OK) { /* Earlier releases would refuse another field in the body. */
+    if (answer->error != OK) {
         enum reason_code general = oci_error_of(answer->error, true).reason;
 
         exchange_set_header(exchange, REASON_HEADER, "%s",

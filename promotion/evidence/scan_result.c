@@ -223,7 +223,8 @@ void scan_fingerprint(const json_t *details, struct digest *out)
     json_object_update(findings, (json_t *)(uintptr_t)details);
     json_object_del(findings, "time");
     json_object_del(findings, "dbTime");
-    json_object_del(findings, "advisories"); /* Workers and nodes of earlier versions have none. */
+    json_object_del(findings, "advisories"); /* A stored result, or that of a worker without
+                                                "records_gaps", may have none. */
     *out = (struct digest){.algorithm = DIGEST_SHA256, .size = HASH_SIZE};
     hash_value("", findings, out->raw);
     json_decref(findings);

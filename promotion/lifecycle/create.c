@@ -506,7 +506,7 @@ static bool answer_repeat(const struct command_context *context, const struct cr
     if (digest_equal(&first, &creation->request_hash)) {
         apply_answer(outcome, ids, OK, "", "", true);
     } else if (promotion_read_kind(context->txn, id, &kind) == OK && kind == KIND_ROLLBACK) {
-        /* Earlier clients plan a repeated rollback anew, so a new key would undo the first one. */
+        /* A client may plan a repeated rollback anew, so a new key would undo the first one. */
         (void)outcome_fail(outcome, ERROR_IDEMPOTENCY,
                            "this Idempotency-Key was used for another request, which became "
                            "rollback %.*s: see caisson stage history before you roll back again",

@@ -92,7 +92,7 @@ static void record_items(struct release_recording *recording)
     }
 }
 
-/* For a rollback without a revision, as earlier clients request it, after its tags have moved. */
+/* For a rollback without a revision, after its tags have moved. */
 static void record_implied(const struct release_recording *recording)
 {
     const struct promotion *rollback = recording->promotion;

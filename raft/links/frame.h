@@ -99,7 +99,7 @@ constexpr unsigned SNAPSHOT_PIECE_MAX = 256 * 1024;
 
 /* A piece of the snapshot file that an install snapshot frame announced; an ack confirms
  * everything before offset (last: the snapshot was delivered). The first byte of an ack's data is
- * the number of pieces that may be on their way. Earlier versions send no data, and ignore it. */
+ * the number of pieces that may be on their way. */
 struct snapshot_piece {
     uint64_t number; /* The transfer's number, from the announcement. */
     uint64_t offset;

@@ -23,11 +23,10 @@ constexpr unsigned TRANSPORT_SMALL_MAX = 12 * 1024 * 1024;
  */
 constexpr unsigned SNAPSHOT_WINDOW_MIN = 4u * SNAPSHOT_PIECE_MAX;
 constexpr unsigned SNAPSHOT_WINDOW_MAX = 24u * SNAPSHOT_PIECE_MAX;
-/* The number in a pong that answers no ping, but says that bytes are arriving. Earlier versions
- * take it as a sign of life, too. */
+/* The number in a pong that answers no ping, but says that bytes are arriving. */
 constexpr uint64_t PONG_PROGRESS = UINT64_MAX;
 /* A pong with this bit comes from a busy leader, and the other bits are its term. No ping has such
- * a time, so earlier versions take it only as a sign that the link works. */
+ * a time. */
 constexpr uint64_t PONG_BUSY_LEADER = UINT64_C(1) << 63;
 /* The offset of an ack that refuses the snapshot. */
 constexpr uint64_t SNAPSHOT_REFUSED = UINT64_MAX;

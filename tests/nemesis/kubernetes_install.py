@@ -7,7 +7,6 @@ import os
 import re
 import subprocess
 
-import pytest
 
 import caisson
 import conda_tool
@@ -15,7 +14,6 @@ import kubernetes
 import manual
 
 ONE = {"replicaCount": 1, "config": {"log_segment_size": "1MiB"}}
-BEFORE_THE_CHECK = "1d80b0ee6672b4aa53ecd45b890ffd7273451576"  # The last release without the check of the members.
 NO_IDS = {"runAsUser": None, "runAsGroup": None, "fsGroup": None}
 VOLUMES = {
     "default": {},
@@ -242,47 +240,3 @@ def test_install__too_few_pods_are_refused_and_a_repair_is_not(kube, tmp_path):
         release.upgrade({"replicaCount": 3})
         _answering(release)
         _expect_image(release, tmp_path)
-
-
-def test_install__values_with_an_image_from_before_the_check_keep_working(kube, tmp_path):
-    built = subprocess.run([caisson.ROOT / "tests" / "released" / "build-old", BEFORE_THE_CHECK], capture_output=True,
-                           text=True, timeout=1800, check=False)
-    if built.returncode == 77:
-        pytest.skip(built.stderr.strip().splitlines()[-1])
-    assert built.returncode == 0, built.stderr[-4000:]
-    kube.load_image(built.stdout.strip(), "registry.example/caisson:0.10.0")
-    folder = kubernetes.CHART.relative_to(caisson.ROOT)
-    archive = subprocess.run(["git", "-C", caisson.ROOT, "archive", BEFORE_THE_CHECK, folder], stdout=subprocess.PIPE,
-                             timeout=60, check=True).stdout
-    subprocess.run(["tar", "-x", "-C", tmp_path], input=archive, timeout=60, check=True)
-
-    too_old = "this image is too old to check a lower replicaCount"
-    with _restricted(kube) as namespace:
-        release = kubernetes.Release(kube, namespace, chart=tmp_path / folder)
-        release.upgrade({**ONE, "image": {"tag": "0.10.0"}})
-        release.upgrade({"replicaCount": 3})
-        release.values |= kubernetes.PLAIN
-        refused = functools.partial(_refused, release)
-
-        # What the manual advises in place of a rollback to a revision of the old chart.
-        (tmp_path / "1.yaml").write_text(
-            kube.helm("get", "values", "caisson", "-n", namespace, "--revision", "1", "--output", "yaml"))
-        to_one = ("upgrade", "caisson", kubernetes.CHART, "--values", tmp_path / "1.yaml")
-        refused("cannot create a certificate", *to_one)
-        newer = ("--set-string", "image.tag=" + kubernetes.IMAGE.split(":")[1])
-        refused("Set tls.plainHttp=true", *to_one, *newer)
-        to_one += ("--set", "tls.plainHttp=true")
-        refused(too_old, *to_one)
-        refused("would have no pod: caisson-", *to_one, *newer)
-
-        release.chart = kubernetes.CHART
-        release.upgrade()
-        revision = json.loads(kube.helm("status", "caisson", "-n", namespace, "-o", "json"))["version"]
-        release.upgrade({"replicaCount": 0}, wait=False)
-        refused(too_old, *to_one)
-        kube.helm("rollback", "caisson", revision, "-n", namespace)
-
-        ours = base64.b64decode(kube.get("secret", "caisson-identity", namespace)["data"]["cluster-id"]).decode()
-        refused(too_old, *to_one, "--set-string", "recovery.of=" + "0" * 32)
-        kube.helm(*to_one, "-n", namespace, "--set-string", f"recovery.of={ours}")
-        assert kube.get("statefulset", "caisson", namespace)["spec"]["replicas"] == 1

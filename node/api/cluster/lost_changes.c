@@ -48,8 +48,8 @@ static const struct {
     const char *code;
     const char *reason; /* Why its changes are unknown. It follows the node's name. */
 } states[] = {
-    [OLD_NODE_SILENT] = {"silent", "is fenced, but has sent no report. Wait while it reads its "
-                                   "log, or upgrade it if it runs version 0.8"},
+    [OLD_NODE_SILENT] = {"silent",
+                         "is fenced, but has sent no report. Wait while it reads its log"},
     [OLD_NODE_FAILED] = {"failed", "is fenced, but could not send a report. Fix the error in its "
                                    "log, and restart it"},
     [OLD_NODE_REPLACED] = {"replaced", "was replaced without a report. Look for after-fork-*.json "

@@ -116,7 +116,7 @@ enum error reach_judge(const struct roll_call *call, const struct consensus_stat
         const struct roll_reply *reply = &call->replies[i];
 
         if (reply->status == 0 ? log == NULL || is_running(log, reply->member)
-                               : reply->status != 204 && reply->status != 404) {
+                               : reply->status != 204) {
             error = explain(call->worker, reply, why);
         }
     }

@@ -18,8 +18,8 @@ extern const struct route routes_reach_of_peers[];
 void reach_ask(struct roll_call *call);
 /* Is the reply of a running member still to come? */
 bool reach_awaits_running(const struct roll_call *call, const struct consensus_status *log);
-/* ERROR_UNAVAILABLE names the first member that is running, but for which one way fails. Earlier
- * versions cannot call back: it is enough that they answer. log: NULL if all count as running. */
+/* ERROR_UNAVAILABLE names the first member that is running, but for which one way fails. log: NULL
+ * if all count as running. */
 enum error reach_judge(const struct roll_call *call, const struct consensus_status *log,
                        struct reason *why);
 

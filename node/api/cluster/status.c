@@ -58,7 +58,6 @@ static void handle_cluster(struct exchange *exchange)
                               &why)) {
         cluster_add_warning(answer, "other-cluster", json_string(why.text));
     }
-    /* Command lines of version 0.8 expect the warnings about the fence to be the last ones. */
     lost_changes_add_warnings(exchange_worker(exchange), answer);
     take_over_add_status(exchange_worker(exchange), answer);
     hide_totals(exchange, answer);

@@ -112,13 +112,11 @@ static json_t *done_json(struct worker *worker, struct catalog_txn *txn, struct 
 /* Adds what the survey could not find out, and what the take-over gives up. */
 static void add_findings(const struct take_over *take_over, json_t *answer)
 {
-    json_t *unasked = json_array(), *unchecked = json_array(), *incomplete = json_array();
+    json_t *unasked = json_array(), *incomplete = json_array();
 
     for (size_t i = 0; i < take_over->n_members; i++) {
         if (i >= take_over->n_in_site && take_over->is_absent[i]) {
             json_array_append_new(unasked, json_string(take_over->members[i].name));
-        } else if (take_over->is_unchecked[i]) {
-            json_array_append_new(unchecked, json_string(take_over->members[i].name));
         }
         if (i < take_over->n_in_site &&
             json_is_true(json_object_get(take_over->members[i].answer, "lacks_blob_files"))) {
@@ -127,7 +125,6 @@ static void add_findings(const struct take_over *take_over, json_t *answer)
     }
     json_object_set_new(answer, "lacking_files", incomplete);
     json_object_set_new(answer, "unasked", unasked);
-    json_object_set_new(answer, "unchecked", unchecked);
     json_object_set_new(answer, "given_up",
                         json_of_text_or_null(bytes_of_string(take_over->given_up.text)));
 }

@@ -267,8 +267,7 @@ static bool find_image(struct api_call *call, const struct request *request, str
 }
 
 /* Write only if the lease is missing or half over, or if there is news about its holder, so that
- * frequent runs leave the log alone. "finishes" is in the query because nodes of version 0.8 refuse
- * unknown members of the body. */
+ * frequent runs leave the log alone. */
 static void sync_found(struct api_call *call, const struct request *request, struct lease *lease)
 {
     const struct lease_sync sync = {lease, request->for_ms,

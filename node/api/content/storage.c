@@ -139,7 +139,6 @@ static void scrub_here(struct exchange *exchange)
     }
 }
 
-/* The node is in the path, since an older version would ignore it in the query. */
 static void scrub_at_node(struct exchange *exchange)
 {
     if (member_route(exchange, exchange_parameter(exchange, "node"))) {

@@ -163,7 +163,7 @@ static json_t *offer_json(const struct change_pair *pair, const struct release_o
     return release;
 }
 
-/* Clients of version 0.8 know only the leader, but print these notes. */
+/* The row itself describes only the leader, so its notes name the other releases. */
 static void note_release(const struct change_pair *pair, const json_t *release, json_t *notes)
 {
     const char *tag = json_member_string(release, "tag");

@@ -26,8 +26,8 @@
 
 constexpr int LIST_DEFAULT = 100;
 constexpr int LIST_MAX = 1000;
-/* Promotions to examine for one answer, since only a few of many thousand may match. Lists for
- * earlier clients have no such limit: they could not continue. */
+/* Promotions to examine for one answer, since only a few of many thousand may match. A list in the
+ * default order that is filtered at most by state and pipeline has no such limit. */
 constexpr unsigned EXAMINED_MAX = 5000;
 /* An id begins with the time at which a node proposed the promotion. The record's time is that of
  * its log entry, which is later by the delay of the proposal and by the error of that node's clock.

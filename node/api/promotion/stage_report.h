@@ -62,11 +62,11 @@ void stage_report_add_changes(struct catalog_txn *txn, struct bytes pipeline, ui
 json_t *stage_report_change(struct catalog_txn *txn, struct bytes pipeline, struct bytes stage,
                             uint64_t number, size_t *parsed);
 
-/* The number of changes to the pipeline that the report announces but does not list. That happens
- * if a node of an earlier version made its last page. */
+/* The number of changes to the pipeline that the report announces but does not list. Only a saved
+ * report from before 0.11 can have such changes. */
 int64_t stage_report_missing_changes(const json_t *report, const json_t *totals);
 /* Returns true if no release, change or report of a check is missing. The field "is_complete" of
- * the totals is only about releases, because earlier verifiers compute it from the pages. */
+ * the totals is only about releases, because verifiers compute it from the pages. */
 bool stage_report_is_complete(const json_t *report, const json_t *totals);
 
 /* Add "repositories", "unguarded" and "pipeline_created" to "report". stage: as it is now. */

@@ -89,8 +89,7 @@ static enum error read_report(const json_t *body, struct report *out, struct rea
 
 /* --- steps ------------------------------------------------------------------------------------ */
 
-/* The repository is in the query, because earlier versions refuse unknown members of the body. *out
- * is its full name, or empty if there is none. */
+/* *out is the full name of the repository in the query, or empty if there is none. */
 static enum error read_repository(struct api_call *call, struct bytes *out)
 {
     *out = exchange_repository(call->exchange, api_query(call, "repository"));

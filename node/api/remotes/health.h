@@ -14,7 +14,7 @@
  *
  * age_ms is the age of the last result, good_age_ms that of the last success, if there was one.
  * They are not timestamps, since the nodes' clocks may differ. "local" is true if the failure may
- * be that node's own; earlier releases do not send it. Between members:
+ * be that node's own. Between members:
  *
  *   GET /internal/v1/remotes   the results of this node */
 

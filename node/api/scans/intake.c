@@ -300,8 +300,8 @@ static void signed_read(void *data)
     memory_give_back(state->need);
 }
 
-/* A scan may have begun before its database was replaced. Workers of earlier versions do not name
- * theirs. */
+/* A scan may have begun before its database was replaced. The API lets a worker omit which one it
+ * used. */
 static enum error check_database(struct api_call *call, uint64_t built_ms)
 {
     struct bytes text = api_query(call, "database");

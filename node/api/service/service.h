@@ -17,9 +17,9 @@ void service_metrics(struct worker *worker, struct buffer *out);
  *
  *   GET /internal/v1/refusals/{request}             why this node refused it
  *   GET /internal/v1/refusals/{request}?handled=1   also its records: "handled", as in
- *                                                   node/core/traffic/recent.h; earlier versions
- * omit them GET /internal/v1/remotes/{remote}/wanted        like GET
- * /api/v1/remotes/{remote}/wanted, for this node
+ *                                                   node/core/traffic/recent.h
+ *   GET /internal/v1/remotes/{remote}/wanted        like GET /api/v1/remotes/{remote}/wanted,
+ *                                                   for this node
  *
  * The table ends with a row of zeros. */
 

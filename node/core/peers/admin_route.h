@@ -14,7 +14,7 @@
  * gets no route, even if that address is the node's.
  *
  * Callers keep using the node's URL. Requests go to its port until the socket has answered once,
- * because the node may be of an earlier version, or this user may lack access. From then on, they
+ * because this user may lack access. From then on, they
  * go only to the socket, because another program can take the port while the node restarts. */
 
 constexpr int ADMIN_ROUTE_ADDRESS_MAX = 272;

@@ -18,7 +18,6 @@
 #include "node/core/worker.h"
 #include "node/http/caller.h"
 #include "node/http/error.h"
-#include "node/http/error_reason.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/cut_upload.h"
 #include "node/http/handler/restart_wait.h"
@@ -61,18 +60,6 @@ static const char *const answer_headers[] = {
     "Location",    "Range",        "Docker-Upload-UUID",   "Docker-Content-Digest",
     "Retry-After", "X-Raft-Index", "X-Caisson-Consistency"};
 
-/* A member of an earlier release sends its errors without reasons. */
-static void add_reasons(unsigned status, json_t *errors)
-{
-    json_t *error;
-    size_t i;
-
-    json_array_foreach(errors, i, error)
-    {
-        oci_error_add_reason(error, error_reason_of(status, error));
-    }
-}
-
 static void proxy_answer(struct proxy *proxy)
 {
     struct exchange *exchange = proxy->exchange;
@@ -89,7 +76,6 @@ static void proxy_answer(struct proxy *proxy)
         }
     }
     if (status >= 400 && json_parse(body, body.size, &refusal, NULL) == OK) {
-        add_reasons(status, json_object_get(refusal, "errors"));
         exchange_answer_json(exchange, status, refusal);
     } else {
         exchange_answer(exchange, status, type[0] != '\0' ? type : NULL, body);

@@ -20,7 +20,6 @@ static enum error quarantine_check(struct worker *worker, struct catalog_txn *tx
         return OK;
     }
     digest_format(&hold.digest, text);
-    /* Mirrors of earlier releases look for the words " is quarantined: ". */
     reason_set(why, "%s is quarantined: %.*s; ask an admin, or pull another image", text,
                hold.reason.size > 200 ? 200 : (int)hold.reason.size,
                (const char *)hold.reason.data);

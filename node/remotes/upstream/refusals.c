@@ -135,7 +135,7 @@ static void judge_last(struct upstream_transfer *transfer, const struct challeng
 static bool says_quarantined(const struct upstream_transfer *transfer)
 {
     return hop_status(transfer->hop) == 403 &&
-           error_reason_of_body(403, buffer_view(&transfer->body)) == REASON_QUARANTINED;
+           error_reason_of_body(buffer_view(&transfer->body)) == REASON_QUARANTINED;
 }
 
 static void end_quarantined(struct upstream_transfer *transfer)

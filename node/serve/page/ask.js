@@ -1,7 +1,7 @@
 /* Requesting a promotion or a rollback: both first show the changes and the results of the gates. */
 
 import {address, link} from './addresses.js';
-import {call, get, part, Silence} from './calls.js';
+import {call, get, part} from './calls.js';
 import {drawChanges, gateList, loadChanges, namesOf, withoutClocks} from './changes.js';
 import {field, form, formNamed} from './controls.js';
 import {act, orRefusal, say} from './decisions.js';
@@ -153,10 +153,6 @@ export const rollback = {
         const then = await get(`environments/${part(to)}`, {pipeline, repository, changed: true, rollback: true,
             delete_tags: deletesTags, ...revision ? {revision} : {choose: true}});
 
-        if (!then.is_changed_only || then.repositories.some(({tags}) => tags[0].current === undefined) ||
-            !(revision || then.choice)) {
-            throw new Silence('this node runs an earlier version'); /* Another one may answer next. */
-        }
         const undone = !revision && repository && then.repositories[0]?.tags.find(({undoes}) => undoes);
 
         if (undone) { /* The last change was a rollback, so going back would bring the bad release again. */
@@ -172,7 +168,6 @@ export const rollback = {
         }
         const repositories = changedRepositories(then), releases = then.rollback?.releases;
         const chosen = repositories.filter(({name}) => !only || only.split(',').includes(name));
-        /* Until every node is upgraded, a rollback only moves tags. */
         const terms = releases && {revision: Number(revision), preview_index: releases.preview_index,
             ...releases.revision_is_chosen && !place.query.default && {revision_is_chosen: true}};
         const plan = {pipeline, to, terms, repositories, isOfOne: Boolean(repository)};

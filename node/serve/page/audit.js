@@ -74,7 +74,7 @@ async function auditExport(filters) {
     return rows;
 }
 
-/* An entry has no sentence if the node runs an earlier version, or if the reader may not see its promotion. */
+/* An entry has no sentence if the reader may not see its promotion. */
 function auditRow({time, actor, from, action, object, promotion: id, sentence: said, before, after, details}) {
     const shown = [['before', before], ['after', after], ['details', details]]
         .filter(([, value]) => value && Object.keys(value).length > 0);

@@ -176,7 +176,7 @@ function warningLine(text) {
     return text && h('span', {class: 'warning wait'}, text);
 }
 
-/* ids: of the gates that fail, but only warn. A node of an earlier release names none. */
+/* ids: of the gates that fail, but only warn. */
 function warnedLine(ids = []) {
     return ids.length > 0 && warningLine(`warning from ${ids.join(', ')}`);
 }

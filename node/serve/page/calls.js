@@ -30,12 +30,6 @@ export class Refusal extends Error {
     }
 }
 
-/* During an upgrade, a node may have an older version than the one that sent this page, and the next node may know the
- * call. Releases up to feature level 7 send no reason, so their sentence stands in for it. */
-function isUnknownRoute({message, detail}) {
-    return detail?.reason ? detail.reason === 'ROUTE_UNKNOWN' : message === 'there is nothing at this path';
-}
-
 /* No response: the node or the network is down. The request may have been carried out. */
 export class Silence extends Error {}
 
@@ -58,7 +52,8 @@ export async function call(method, path, body, notes = []) {
     if (status === 401 && path !== 'session') {
         suspectSession();
     }
-    if (status === 404 && isUnknownRoute(error)) {
+    /* During an upgrade, a node may be older than the one that sent this page, and the next node may know the call. */
+    if (status === 404 && error.detail?.reason === 'ROUTE_UNKNOWN') {
         throw new Silence(error.message);
     }
     throw new Refusal(status, error);

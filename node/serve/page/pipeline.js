@@ -2,7 +2,7 @@
  * With ?revision=DIGEST it shows only that change, so that no other one can take its place. */
 
 import {address, link} from './addresses.js';
-import {get, optional, part, Refusal, Silence} from './calls.js';
+import {get, optional, part, Refusal} from './calls.js';
 import {button} from './controls.js';
 import {act} from './decisions.js';
 import {confirmAction} from './dialog.js';
@@ -24,9 +24,6 @@ export const pipeline = {
         }
         const {changes, more} = await (revision ? loadRevision(found, revision) : loadWaiting(found));
 
-        if (!found.yaml || changes.some((one) => !one.subject && !one.yaml)) {
-            throw new Silence('a node that runs an earlier version sent no YAML'); /* Another one may respond next. */
-        }
         return {found, changes, more, isGone: Boolean(revision) && changes.length === 0};
     },
     draw({found: {name, number, by, changed, document: rules, yaml: text}, changes, more, isGone}) {

@@ -117,7 +117,6 @@ function nameInFolder(name, place) {
     return isFlat(place) || !place.rest ? name : name.slice(folderOf(place).length + 1);
 }
 
-/* A node of an earlier release counts no pulls. */
 function amountCells({tags, bytes: size, pulls, pulled}, pushed, by) {
     return [tags.toLocaleString(), bytes(size), pushed && [ago(pushed), ' ago', by && h('small', {}, ` by ${by}`)],
         pulls?.toLocaleString(), pulled && [ago(pulled), ' ago']];

@@ -2,7 +2,7 @@
 
 import {repositoryActions} from './actions.js';
 import {address, link} from './addresses.js';
-import {get, optional, part, Silence} from './calls.js';
+import {get, optional, part} from './calls.js';
 import {copyable, filterField, folded} from './controls.js';
 import {currentTab, empty, h, heading, nextPage, tabs} from './elements.js';
 import {breakable, code} from './formats.js';
@@ -62,9 +62,6 @@ export const repository = {
         const {name, tags: [newest]} = first;
         const description = about?.description || await labelOf(name, newest);
 
-        if (list && list.tags.some((one) => !one.tags)) {
-            throw new Silence('this node runs an earlier version'); /* Another one may answer next. */
-        }
         return {name, newest, description, list, about, readme};
     },
     draw({name, newest, description, list, about, readme}, place) {

@@ -70,8 +70,7 @@ function stageStateCells(pipeline, {stage, totals, hasGates}) {
     const troubles = [
         totals.failing > 0 && toList({failing: true}, mark('count bad', `${totals.failing.toLocaleString()} failing`)),
         totals.warned > 0 && toList({}, mark('count wait', `${totals.warned.toLocaleString()} with warnings`))];
-    /* A node of an earlier release does not count warnings. */
-    const gates = troubles.some(Boolean) ? troubles : none(totals.warned === 0 ? 'all pass' : 'none failing');
+    const gates = troubles.some(Boolean) ? troubles : none('all pass');
     const omitted = [totals.not_checked > 0 && `${count(totals.not_checked, 'other tagged image')} not checked`,
         totals.incomplete > 0 && `the list of releases is incomplete for ${count(totals.incomplete, 'repository',
             'repositories')}, so every tagged image there is counted`,

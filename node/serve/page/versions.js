@@ -6,7 +6,7 @@ import {h, mark} from './elements.js';
 import {count, short, shortTag} from './formats.js';
 import {imageAddress} from './references.js';
 
-/* A node of an earlier release names no versions; then the tag has to do. */
+/* An answer that has no member "version" is named by its tag. */
 export function versionName({version, tag, digest}) {
     return (version === undefined ? tag : version) ?? short(digest);
 }

@@ -65,7 +65,7 @@ export function releaseEffects(plan) {
 }
 
 /**
- * The same as a section; nothing if the node runs an earlier version.
+ * The same as a section; nothing if the plan has no such effects.
  * @param {any} plan
  * @param {string} stage
  */

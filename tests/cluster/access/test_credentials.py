@@ -244,7 +244,7 @@ def follow(cluster, heading, tmp_path, name="alice"):
                                60, "the node has a new certificate")
         done = subprocess.run(["bash", "-euo", "pipefail", "-c", block.replace("alice", name)], env=variables,
                               cwd=tmp_path, capture_output=True, text=True, timeout=120, check=False)
-        assert done.returncode == 0 and "version 0.9" not in done.stderr, done
+        assert done.returncode == 0 and "too old" not in done.stderr, done
         if "own-password" in block:
             cluster.admin = ("admin", "the new password of the admin")
             variables["CAISSON_PASSWORD"] = cluster.admin[1]

@@ -152,22 +152,6 @@ def test_restored_cluster_is_no_member(fresh_cluster, log_in, restored, tmp_path
     assert "team" in person.must(caisson.BINARY, "group", "list")
 
 
-@pytest.mark.slow
-def test_node_of_an_earlier_version_is_a_member(cluster, log_in):
-    """Its proof has no id of the cluster."""
-    relay = relay_to(cluster, 1)
-
-    def answer(method, path, headers, body):
-        status, given = relay(method, path, headers, body)
-        if path.startswith(PROOF):
-            given = json.dumps({name: json.loads(given)[name] for name in ("address", "members", "proof")}).encode()
-        return status, given
-
-    with stand_in(0, answer) as (port, _):
-        person = log_in(cluster, f"http://127.0.0.1:{port}")
-    assert "admin" in person.must(caisson.BINARY, "user", "list")
-
-
 def test_node_that_is_not_ready_is_passed_over(cluster, log_in):
     relay = relay_to(cluster, 1)
     with stand_in(0, lambda *asked: (503, b"") if asked[1] == "/readyz" else relay(*asked)) as (port, _):

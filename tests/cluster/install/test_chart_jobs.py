@@ -105,10 +105,9 @@ def test_chart_jobs__the_bucket_is_encrypted_only_if_asked():
 def test_chart_jobs__the_check_needs_nothing_that_the_first_sync_lacks():
     [job] = checks(render(EVERYTHING))
     pod = job["spec"]["template"]["spec"]
-    [_, present, ca], [_, count, _, _, _, password] = pod["volumes"], pod["containers"][0]["env"]
+    [present, ca], [_, _, _, password] = pod["volumes"], pod["containers"][0]["env"]
     needed = [one for source in present["projected"]["sources"] for one in source.values()]
-    assert all(one["optional"] for one in (*needed, ca["secret"], password["valueFrom"]["secretKeyRef"],
-                                           count["valueFrom"]["configMapKeyRef"]))
+    assert all(one["optional"] for one in (*needed, ca["secret"], password["valueFrom"]["secretKeyRef"]))
     assert "serviceAccountName" not in pod
     assert not checks(render({"memberCheck": {"enabled": False}}))
 
@@ -127,10 +126,9 @@ def test_chart_jobs__the_check_lets_no_member_lose_its_pod(fresh_cluster, run, t
                     (folder / file).write_text(text)
         objects = render({"fullnameOverride": name, "replicaCount": counts[-1], **(values or {})})
         [container] = [one["spec"]["template"]["spec"]["containers"][0] for one in checks(objects)]
-        [options] = [one["value"] for one in container["env"] if one["name"] == "CAISSON_CHECK_PODS"]
-        options = f"{options.replace('/etc/caisson', str(folder))} --server {cluster.url(1)} --wait=0"
-        return run(*container["args"], env={**os.environ, "CAISSON_CHECK_PODS": options,
-                                            "CAISSON_USER": cluster.admin[0], "CAISSON_PASSWORD": cluster.admin[1]})
+        args = [one.replace("/etc/caisson", str(folder)) for one in container["args"]]
+        return run(*args, "--server", cluster.url(1), "--wait=0",
+                   env={**os.environ, "CAISSON_USER": cluster.admin[0], "CAISSON_PASSWORD": cluster.admin[1]})
 
     def codes(*histories, **more):
         return [check(counts, **more).returncode for counts in histories]
@@ -168,10 +166,11 @@ def test_chart_jobs__the_check_lets_no_release_leave_plain_http_unasked(run, tmp
         (tmp_path / "caisson.yaml").write_text(
             before if isinstance(before, str) else config_of(render({"tls": before})))
     [job] = checks(render({"tls": after}))
-    options = job["spec"]["template"]["spec"]["containers"][0]["env"][0]["value"].replace("/etc/caisson", str(tmp_path))
+    [container] = job["spec"]["template"]["spec"]["containers"]
+    args = [one.replace("/etc/caisson", str(tmp_path)) for one in container["args"]]
     port = caisson.free_base_port()
     try:
-        done = run("cluster", "check-pods", *options.split(), "--server", f"http://127.0.0.1:{port + 1}")
+        done = run(*args, "--server", f"http://127.0.0.1:{port + 1}")
     finally:
         caisson.release_base_port(port)
     assert done.returncode == code and ("tls.plainHttp=true" in done.stderr) == bool(code), done.stderr

@@ -55,7 +55,7 @@ CASES = {
                            'caisson_cluster_problems{kind="unreachable"}': "1x40"}),
     "CaissonNodeSick": ({'caisson_member_health{member="b",state="disk_hangs"}': "1x40"},
                         {'caisson_member_health{member="b",state="disk_hangs"}': "0x40",
-                         'caisson_member_health{member="b",state="not_reported"}': "1x40"}),
+                         'caisson_member_health{member="b",state="unknown"}': "1x40"}),
     "CaissonNodeDown": ({'up{job="caisson"}': "0x40"}, {'up{job="caisson"}': "1x40", 'up{job="other"}': "0x40"}),
     "CaissonCannotLoseANode": ({"caisson_can_lose_a_node": "0x40", "caisson_members": "3x40"},
                                {"caisson_can_lose_a_node": "0x40", "caisson_members": "1x40"}),

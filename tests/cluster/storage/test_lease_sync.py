@@ -13,7 +13,6 @@ import pytest
 import caches
 import caisson
 import command
-import receiver
 from accounts import new_user
 from caisson import digest_of, expect, wait_until
 from tls_node import make_certificate
@@ -262,15 +261,6 @@ def test_eviction_and_collection_keep_what_runs(fresh_cluster, hub, tmp_path):
         command.run(cluster, "gc", "update", option, "1s", "--force", node=1)
     wait_until(lambda: command.run(cluster, "gc", "run", node=1) and not is_here(site.web, idle), 60, "the collection")
     assert is_here(site.web, runs)
-
-
-def test_an_earlier_server_is_named_as_the_cause(run, tmp_path, monkeypatch):
-    error = {"code": "INVALID", "message": 'the lease: unknown field "preview"; allowed here: repository, digest'}
-    monkeypatch.setattr(receiver.Handler, "do_PUT", receiver.Handler.do_POST, raising=False)
-    (tmp_path / "pods.json").write_text(json.dumps({"items": [pod(f"{HOST}/web:1")]}))
-    with receiver.Receiver(receiver.Answer(400, json.dumps({"errors": [error]}).encode())) as old:
-        done = run("lease", "sync", "-f", tmp_path / "pods.json", "--registry", HOST, "--server", old.url)
-    assert done.returncode == 1 and "runs a version that is too old" in done.stderr, done
 
 
 def test_kubernetes_is_asked_again_after_a_passing_failure(binary, tmp_path):

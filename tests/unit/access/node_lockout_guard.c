@@ -1,6 +1,7 @@
 /* Three nodes ask a directory about passwords at once. The directory is a counter that the nodes
  * share: it forgets wrong passwords with the next right one, as real ones do. */
 
+#include "base/hex.h"
 #include "node/access/lockout_guard.h"
 
 #include "base/clock.h"
@@ -257,20 +258,6 @@ static void test_lockout_guard__both_sides_of_a_split_let_no_more_through(void *
     assert_in_range(directory.n_asked, 1, FAILED_ATTEMPTS_MAX);
 }
 
-/* Nodes of older versions report the directory's answer without the id of a vote. */
-static void test_lockout_guard__a_refusal_at_an_older_node_is_not_repeated(void **)
-{
-    const struct guess guess = {.person = {1, 1}, .password = {1, 1}};
-
-    for (unsigned node = 0; node < NODES; node++) {
-        lockout_guard_hear(guard_of(&cluster.nodes[node]), (const uint8_t *)&guess,
-                           GOSSIP_GUESS_WRONG);
-    }
-    assert_int_equal(try(0, 1, 1), GUESS_KNOWN);
-    pass(0, 1, RIGHT);
-    assert_int_equal(directory.n_asked, 1);
-}
-
 static void test_lockout_guard__a_member_counts_each_guess_that_it_agrees_to(void **)
 {
     static const struct {
@@ -280,8 +267,11 @@ static void test_lockout_guard__a_member_counts_each_guess_that_it_agrees_to(voi
         {"01010000000000000101000000000000", "0000000000000001", 204},
         {"01010000000000000101000000000000", "0000000000000002", 409},
         {"01010000000000000201000000000000", "0000000000000003", 204},
-        {"01010000000000000301000000000000", "", 204},
-        {"01010000000000000401000000000000", "", 409},
+        {"01010000000000000301000000000000", "0000000000000004", 204},
+        {"01010000000000000401000000000000", "0000000000000005", 204},
+        {"01010000000000000501000000000000", "0000000000000006", 409},
+        {"02010000000000000101000000000000", "", 0},
+        {"02010000000000000101000000000000", "0000000000000000", 0},
         {"02010000000000000101000000000000", "not hex", 0},
         {"0201", "0000000000000004", 0},
     };
@@ -341,14 +331,25 @@ static void test_lockout_guard__members_that_are_down_have_no_share(void **)
     assert_int_equal(directory.n_asked, 1);
 }
 
+/* Another node reports an answer of the directory. sign: as in login_gossip.c. Each password has a
+ * vote of its own. */
+static void hear(struct lockout_guard *guard, const struct guess *guess, char sign)
+{
+    char item[2 * sizeof *guess + 2] = {}, vote[17];
+
+    hex_format(bytes_of(guess, sizeof *guess), item);
+    item[2 * sizeof *guess] = sign;
+    hex_format(bytes_of(guess->password, 8), vote);
+    assert_true(lockout_guard_hear_votes(guard, bytes_of_string(item), bytes_of_string(vote)));
+}
+
 static void test_lockout_guard__a_refusal_that_only_other_members_know_counts(void **)
 {
     const struct guess guess = {.person = {1, 1}, .password = {1, 1}};
     uint64_t begun_ms;
 
     for (unsigned node = 1; node < NODES; node++) {
-        lockout_guard_hear(guard_of(&cluster.nodes[node]), (const uint8_t *)&guess,
-                           GOSSIP_GUESS_WRONG);
+        hear(guard_of(&cluster.nodes[node]), &guess, '~');
     }
     /* If both are too slow to answer, they count as absent. */
     begun_ms = clock_monotonic_ms();
@@ -367,13 +368,13 @@ static void test_lockout_guard__a_password_that_worked_gets_another_round(void *
     struct guess wrong = vote.guess;
 
     assert_int_equal(uv_loop_init(&worker.loop), 0);
-    lockout_guard_hear(guard, (const uint8_t *)&vote.guess, GOSSIP_GUESS_WORKED);
+    hear(guard, &vote.guess, '.');
     for (uint8_t i = 1; i <= FAILED_ATTEMPTS_MAX + 1; i++) {
         wrong.password[0] = i;
-        lockout_guard_hear(guard, (const uint8_t *)&wrong, GOSSIP_GUESS_WRONG);
+        hear(guard, &wrong, '~');
     }
     lockout_guard_ask(guard, &worker, &vote, decided_cb);
-    lockout_guard_hear(guard, (const uint8_t *)&wrong, GOSSIP_GUESS_WORKED);
+    hear(guard, &wrong, '.');
     assert_int_equal(uv_run(&worker.loop, UV_RUN_DEFAULT), 0);
     assert_int_equal(decision, GUESS_NEW);
     assert_int_equal(uv_loop_close(&worker.loop), 0);
@@ -405,9 +406,6 @@ int main(void)
             test_lockout_guard__a_refusal_that_only_other_members_know_counts, setup,
             cluster_teardown),
         cmocka_unit_test(test_lockout_guard__gossip_needs_one_vote_for_each_event),
-        cmocka_unit_test_setup_teardown(
-            test_lockout_guard__a_refusal_at_an_older_node_is_not_repeated, setup,
-            cluster_teardown),
         cmocka_unit_test(test_lockout_guard__a_member_counts_each_guess_that_it_agrees_to),
         cmocka_unit_test(test_lockout_guard__a_single_node_sends_each_password_once),
         cmocka_unit_test(test_lockout_guard__a_password_that_worked_gets_another_round),

@@ -12,7 +12,6 @@
 
 #define FAST   {HEALTH_GOOD, 5, 1000, false}
 #define SILENT {HEALTH_UNKNOWN, 0, 0, false}
-#define OLD    {HEALTH_UNTOLD, 0, 500, false}
 #define HUNG   {HEALTH_DISK_HANGS, 9000, 500, false}
 #define SLOW   {HEALTH_DISK_SLOW, 8000, 500, false}
 
@@ -35,8 +34,6 @@ static void test_decide__a_slow_disk_is_sick_only_beside_better_ones(void **)
         {2500, 0, {SILENT, FAST}, HEALTH_DISK_SLOW, false, false},
         {7500, 0, {SILENT, FAST}, HEALTH_DISK_HANGS, false, false},
         {7500, 0, {SILENT, SILENT}, HEALTH_DISK_HANGS, false, false},
-        {2500, 0, {OLD, OLD}, HEALTH_DISK_SLOW, false, false},
-        {7500, 0, {OLD, OLD}, HEALTH_DISK_HANGS, false, true},
         {0, 0, {FAST, SLOW}, HEALTH_DISK_FAILS, true, true},
         {0, 0, {FAST, HUNG}, HEALTH_DISK_FAILS, true, false},
         {0, 4999, {FAST, FAST}, HEALTH_GOOD, false, false},
@@ -91,23 +88,6 @@ static void test_decide__a_silent_worker_is_sick_only_beside_a_working_one(void 
         if (health.own != cases[i].health) {
             fail_msg("case %zu: %s", i, health_name(health.own));
         }
-    }
-}
-
-static void test_progress__an_earlier_version_is_judged_by_its_reports(void **)
-{
-    static struct consensus consensus = {.leader = 1, .raft.commit_index = 10};
-    struct gossip_state before = {.id = 2};
-
-    for (uint64_t second = 0; second <= 7; second++) {
-        struct gossip_state heard = {
-            .health = HEALTH_UNTOLD,
-            .heard_ms = 1000 * second,
-            .progress = {.applied_index = second < 7 ? 9 : 10, .last_index = 10}};
-
-        health_watch_progress(&consensus, &before, &heard);
-        assert_int_equal(heard.health, second == 5 || second == 6 ? HEALTH_BEHIND : HEALTH_UNTOLD);
-        before = heard;
     }
 }
 
@@ -218,7 +198,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_decide__a_slow_disk_is_sick_only_beside_better_ones),
         cmocka_unit_test(test_decide__a_silent_worker_is_sick_only_beside_a_working_one),
-        cmocka_unit_test(test_progress__an_earlier_version_is_judged_by_its_reports),
         cmocka_unit_test(test_report__reaches_the_others),
         cmocka_unit_test(test_status__an_old_one_proves_nothing),
         cmocka_unit_test(test_behind__an_entry_that_nobody_has_is_not_awaited),

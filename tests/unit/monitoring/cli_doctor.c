@@ -17,7 +17,7 @@
     "\"total_bytes\": 1000000" more "}"
 #define CLUSTER(members, more)                                                                     \
     "{\"has_quorum\": true, \"can_lose_a_node\": {\"yes\": true, \"why\": \"\"}, \"members\": "    \
-    "[" members "]" more "}"
+    "[" members "], \"problems\": []" more "}"
 
 static struct findings *find(const char *text, void (*look)(const json_t *, struct findings *))
 {
@@ -45,28 +45,17 @@ static void check_worst(const char *text, const char *what)
     free(found);
 }
 
-static void test_cluster__lost_blobs_are_not_being_repaired(void **)
-{
-    struct findings *found = find(
-        CLUSTER(MEMBER("n1", ""), ", \"under_replicated\": 2, \"repair\": {\"lost_blobs\": 2}"),
-        cluster_find);
-
-    assert_int_equal(findings_count(found), 1);
-    free(found);
-}
-
 static void test_cluster__the_cause_comes_first(void **)
 {
     check_worst(CLUSTER(MEMBER("n1", "") "," MEMBER("n2", ""), ""), NULL);
-    check_worst(CLUSTER(MEMBER("n1", "") ",{\"name\": \"n2\", \"reachable\": false}",
-                        ", \"under_replicated\": 7"),
-                "n2 is not reachable");
+    check_worst(
+        CLUSTER(MEMBER("n1", "") ",{\"name\": \"n2\", \"reachable\": false}",
+                ", \"problems\": [{\"kind\": \"unreachable\", \"text\": \"n2 is not reachable\"}]"),
+        "n2 is not reachable");
     check_worst(CLUSTER(MEMBER("n1", "") "," MEMBER("n2", ", \"clock_skew_ms\": 3600000"), ""),
                 "n2 is 3600 s ahead");
     check_worst(CLUSTER(MEMBER("n1", "") "," MEMBER("n2", ", \"clock_skew_ms\": -9000"), ""),
                 "n2 is 9 s behind");
-    check_worst(CLUSTER(MEMBER("n1", ""), ", \"repair\": {\"lost_blobs\": 2}"),
-                "2 blobs have no intact");
     check_worst(CLUSTER(MEMBER("n1", "") "," MEMBER("n2", ", \"fsync_p99_us\": 900000"), ""),
                 "n2 is slow: its p99 write latency is 900 ms");
     check_worst(CLUSTER("{\"name\": \"n1\", \"reachable\": true, \"free_bytes\": 10000, "
@@ -129,18 +118,6 @@ static void test_cluster__the_clock_of_the_fewest_is_wrong(void **)
     assert_int_equal(findings_count(found), 1);
     assert_non_null(strstr(findings_worst(found)->what, "n2 is 3600 s ahead"));
     free(found);
-}
-
-#define SHORT(n)                                                                                   \
-    "{\"has_quorum\": true, \"can_lose_a_node\": {\"yes\": false, \"why\": \"few copies\"}, "      \
-    "\"under_replicated\": " n ", \"members\": [" MEMBER("n1", "") "," MEMBER("n2", "") "]}"
-
-static void test_cluster__copies_of_a_push_are_no_fault(void **)
-{
-    check_worst(SHORT("3"), NULL);
-    check_worst(SHORT("3, \"under_replicated_seconds\": 20"), NULL);
-    check_worst(SHORT("3, \"under_replicated_seconds\": 3600"), "3 blobs have too few copies");
-    check_worst(SHORT("20000"), "20000 blobs have too few copies");
 }
 
 static void test_cluster__no_quorum_is_worse_than_a_node(void **)
@@ -232,6 +209,10 @@ static void test_cluster__a_full_standby_disk_is_only_a_warning(void **)
     free(found);
 }
 
+#define SHORT(n)                                                                                   \
+    "{\"has_quorum\": true, \"can_lose_a_node\": {\"yes\": false, \"why\": \"few copies\"}, "      \
+    "\"under_replicated\": " n ", \"members\": [" MEMBER("n1", "") "," MEMBER("n2", "") "]}"
+
 static void test_cluster__the_health_decides(void **)
 {
     check_worst(CLUSTER(MEMBER("n1", ""), PROBLEM("content_link", "true")), "it is content_link");
@@ -242,8 +223,7 @@ static void test_cluster__the_health_decides(void **)
     check_worst(SHORT("3" PROBLEM("few_copies", "false")), "it is few_copies");
     check_worst(CLUSTER(MEMBER("n1", ", \"out_of_inodes\": true"), PROBLEM("no_room", "true")),
                 "n1 has no free inodes");
-    check_worst(CLUSTER(MEMBER("n1", ", \"health\": \"not_reported\""), ""),
-                "n1 runs an earlier version");
+    check_worst("{\"has_quorum\": true, \"members\": [" MEMBER("n1", "") "]}", "too old");
 }
 
 static void test_cluster__one_node_alone_is_no_fault(void **)
@@ -367,10 +347,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_cluster__the_cause_comes_first),
-        cmocka_unit_test(test_cluster__lost_blobs_are_not_being_repaired),
         cmocka_unit_test(test_cluster__the_clock_of_the_fewest_is_wrong),
         cmocka_unit_test(test_cluster__its_time_is_compared_with_this_machine),
-        cmocka_unit_test(test_cluster__copies_of_a_push_are_no_fault),
         cmocka_unit_test(test_cluster__no_quorum_is_worse_than_a_node),
         cmocka_unit_test(test_cluster__an_election_is_no_loss),
         cmocka_unit_test(test_cluster__a_switch_over_has_voters_at_both_sites),

@@ -197,17 +197,6 @@ static void test_health__absent_and_sick_nodes_have_no_broken_links(void **)
     assert_null(cluster_health_link_problem(&view.health, 1));
 }
 
-static void test_health__earlier_versions_are_judged_from_outside(void **)
-{
-    begin(3);
-    silence(2, HEALTH_UNTOLD);
-    silence(3, HEALTH_UNTOLD);
-    check(HEALTH_ANSWER_YES, 0, "earlier version, such as n2");
-    told(1)->reaches &= ~bit(3);
-    told(1)->troubles = TROUBLE_PROBE_FAILS;
-    check(HEALTH_ANSWER_NO, 1, "n1 cannot reach n3");
-}
-
 static void test_health__troubles_of_other_nodes_count(void **)
 {
     begin(3);
@@ -608,7 +597,6 @@ int main(void)
         cmocka_unit_test(test_health__a_broken_link_is_the_same_at_every_node),
         cmocka_unit_test(test_health__a_link_has_its_port_and_its_error),
         cmocka_unit_test(test_health__absent_and_sick_nodes_have_no_broken_links),
-        cmocka_unit_test(test_health__earlier_versions_are_judged_from_outside),
         cmocka_unit_test(test_health__troubles_of_other_nodes_count),
         cmocka_unit_test(test_health__only_new_content_may_lack_a_copy),
         cmocka_unit_test(test_health__each_blob_belongs_to_one_problem),

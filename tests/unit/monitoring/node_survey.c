@@ -263,8 +263,7 @@ static void test_survey__every_member_must_fit_the_state_of_the_founder(void **)
         {READY(9, 99, 10), READY(9, 0, 100), "m needs 100 B"},
         {READY(9, 100, 10), READY(10, 0, 10), "too old"},
         {"{\"level\": 9, \"obstacle\": \"write to log\"}", "{}", "write to log"},
-        /* Version 0.8 reports none of this. */
-        {"{}", READY(8, 0, 100), NULL},
+        /* An answer without a level is from a version that is too old. */
         {"{}", READY(9, 0, 100), "too old"},
         {READY(9, 100, 100), "{}", NULL},
     };

@@ -137,7 +137,7 @@ static void test_transport__the_window_grows_only_as_far_as_the_receiver_offers(
     link_both(&world->one, &world->two);
     send_snapshot(world, &world->sending, 40u << 20);
     RUN_UNTIL(&world->loop, send->acked >= 16u << 20);
-    assert_int_equal(window_after(send, BYTES_NONE), SNAPSHOT_WINDOW_MIN); /* An earlier version. */
+    assert_int_equal(window_after(send, BYTES_NONE), SNAPSHOT_WINDOW_MIN); /* No offer. */
     assert_int_equal(window_after(send, BYTES_LITERAL("\x08")), 8 * SNAPSHOT_PIECE_MAX);
     assert_int_equal(window_after(send, BYTES_LITERAL("\xff")), SNAPSHOT_WINDOW_MAX);
     RUN_UNTIL(&world->loop, world->sending.done);

@@ -56,20 +56,19 @@ static void test_oci_error__body(void **)
     buffer_release(&out);
 }
 
-static void test_oci_error__a_sentence_counts_only_without_a_reason(void **)
+static void test_oci_error__a_sentence_is_no_reason(void **)
 {
     json_t *error = json_pack("{s:s, s:s}", "code", "DENIED", "message", "D is quarantined: bad");
 
-    assert_int_equal(error_reason_of(403, error), REASON_QUARANTINED);
-    assert_int_equal(error_reason_of(404, error), REASON_NONE);
+    assert_int_equal(error_reason_of(error), REASON_NONE);
     oci_error_add_reason(error, REASON_NONE);
-    assert_int_equal(error_reason_of(403, error), REASON_DENIED);
+    assert_int_equal(error_reason_of(error), REASON_DENIED);
     json_object_set_new(error, "detail", json_pack("{s:s}", "reason", "OF_A_LATER_RELEASE"));
-    assert_int_equal(error_reason_of(403, error), REASON_NONE);
+    assert_int_equal(error_reason_of(error), REASON_NONE);
     json_object_set_new(error, "detail",
                         json_pack("{s:s, s:s}", "plan_hash", "", "reason", "QUARANTINED"));
-    assert_int_equal(error_reason_of(403, error), REASON_NONE);
-    assert_int_equal(error_reason_of_body(403, BYTES_NONE), REASON_NONE);
+    assert_int_equal(error_reason_of(error), REASON_NONE);
+    assert_int_equal(error_reason_of_body(BYTES_NONE), REASON_NONE);
     json_decref(error);
 }
 
@@ -79,7 +78,7 @@ int main(void)
         cmocka_unit_test(
             test_oci_error__every_error_has_a_status_and_the_codes_are_the_specification_s),
         cmocka_unit_test(test_oci_error__body),
-        cmocka_unit_test(test_oci_error__a_sentence_counts_only_without_a_reason),
+        cmocka_unit_test(test_oci_error__a_sentence_is_no_reason),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

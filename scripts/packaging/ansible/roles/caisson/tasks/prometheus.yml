@@ -41,7 +41,7 @@
         msg: "{{ caisson_new_key.stderr }}"
       when: caisson_new_key.rc | default(0) != 0
 
-    # The robot of an earlier playbook has no grant.
+    # A robot that exists already may lack the grant.
     - name: Let the robot read all metrics
       ansible.builtin.command: caisson robot update {{ caisson_robot }} --add-grant audit:**
       when: caisson_robot_run.rc == 0 and 'audit' not in (caisson_robot_run.stdout | from_json).bindings | string
