@@ -11,15 +11,18 @@
 #include "cli/report.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #define SHORT_LEASE "2m"  /* Frees the space within five minutes. */
 #define SAFE_LEASE  "10m" /* The server accepts less only with --force. */
-#define REMOVE_NOW                                                                                 \
-    "To remove them now, run `caisson gc run --now`. They cannot be restored afterwards."
 #define DELETE_BY_HAND                                                                             \
     "To find them, run `caisson image list REPOSITORY --untagged`. Delete those that no longer "   \
     "run with `caisson image delete REPOSITORY@DIGEST`, and then run `caisson gc run --now`."
+
+static void advise_release(const json_t *, struct findings *out)
+{
+    findings_fix(out, "To remove them now, run `caisson gc run --now`. They cannot be "
+                      "restored afterwards.");
+}
 
 static void advise_lease(const json_t *waiting, struct findings *out)
 {
@@ -35,21 +38,24 @@ static void advise_lease(const json_t *waiting, struct findings *out)
     }
 }
 
+static void advise_untagged(const json_t *, struct findings *out)
+{
+    findings_fix(out, "To delete them permanently, run `caisson gc run --now --untagged`. It keeps "
+                      "images that have a lease, were pulled recently or are being pushed. Add "
+                      "--dry-run to list them first.");
+}
+
 static const struct wait_reason {
     const char *name, *what;
     /* Sets advice that depends on the cluster. If it is NULL, advice applies. */
     void (*advise)(const json_t *waiting, struct findings *out);
     const char *advice;
 } reasons[] = {
-    {"deleted", "of deleted images", .advice = REMOVE_NOW},
-    {"undo", "of images whose tags a rule or an expiry has removed", .advice = REMOVE_NOW},
+    {"deleted", "of deleted images", advise_release},
+    {"undo", "of images whose tags a rule or an expiry has removed", advise_release},
     {"push", "that running pushes may need", advise_lease},
     {"pull", "of untagged images that were pulled recently", .advice = DELETE_BY_HAND},
-    {"untagged", "of untagged images",
-     .advice =
-         "To delete them permanently, run `caisson gc run --now --untagged`. It keeps images that "
-         "have a lease, were pulled recently or are being pushed. Add --dry-run to list them "
-         "first."},
+    {"untagged", "of untagged images", advise_untagged},
     {"restored", "of untagged images, because the cluster was restored from a backup",
      .advice = DELETE_BY_HAND},
     {"backup", "that a running backup may need",
@@ -79,7 +85,7 @@ static void find_reasons(const json_t *preview, bool is_spared, struct findings 
                      until_ms != 0 ? "until " : "forever", until_ms != 0 ? CLI_TIME(until_ms) : "",
                      json_is_true(json_object_get(waiting, "is_complete")) ? "" : "at least ",
                      CLI_SIZE((uint64_t)json_member_int(row, "bytes", 0)), reasons[i].what);
-        if (is_spared && strcmp(reasons[i].name, "untagged") == 0) {
+        if (is_spared && reasons[i].advise == advise_untagged) {
             findings_fix(out, "Their repositories accept no pushes, or have their own limit of "
                               "forever. To see the limits, run `caisson gc show`.");
         } else if (is_spared && reasons[i].advise == advise_lease) {

@@ -7,7 +7,6 @@ import os
 import re
 import subprocess
 
-
 import caisson
 import conda_tool
 import kubernetes

@@ -58,7 +58,7 @@ struct contact {
     struct link_fault fault; /* The last failure. */
     bool has_tried_all;      /* Until then, the health is unknown. */
     /* One of its addresses for clients must answer. A failure moves on to the next. */
-    unsigned client_port; /* From its last ping; 0: its version does not tell it. */
+    unsigned client_port; /* From its last ping; 0: unknown. */
     size_t way, n_ways;   /* The address to try, and their number. */
     unsigned n_refusals;  /* Failures in a row. */
     enum { PROBE_NONE, PROBE_PING, PROBE_KNOCK } pending;
