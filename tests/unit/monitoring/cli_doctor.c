@@ -128,8 +128,11 @@ static void test_cluster__no_quorum_is_worse_than_a_node(void **)
                 "of 3 nodes, n2, n3 cannot be reached");
 }
 
-#define LEADERLESS(others)                                                                         \
-    "{\"has_quorum\": false, \"leader\": null, \"members\": [" MEMBER("n1", "") "," others "]}"
+#define LEADERLESS(others) LEADERLESS_WITH(others, "")
+#define N3_GONE            "{\"kind\": \"unreachable\", \"text\": \"n3 is not reachable\"}"
+#define LEADERLESS_WITH(others, problems)                                                          \
+    "{\"has_quorum\": false, \"leader\": null, \"members\": [" MEMBER(                             \
+        "n1", "") "," others "], \"problems\": [" problems "]}"
 #define GONE_AS(name, more) "{\"name\": \"" name "\", \"reachable\": false" more "}"
 #define GONE(name)          GONE_AS(name, "")
 
@@ -141,8 +144,8 @@ static void test_cluster__an_election_is_no_loss(void **)
     check_worst(LEADERLESS(MEMBER("n2", "") "," MEMBER("n3", "")),
                 "the nodes are electing a leader");
     /* The cause comes first. */
-    check_worst(LEADERLESS(MEMBER("n2", "") "," GONE("n3")), "n3 is not reachable");
-    found = find(LEADERLESS(MEMBER("n2", "") "," GONE("n3")), cluster_find);
+    check_worst(LEADERLESS_WITH(MEMBER("n2", "") "," GONE("n3"), N3_GONE), "n3 is not reachable");
+    found = find(LEADERLESS_WITH(MEMBER("n2", "") "," GONE("n3"), N3_GONE), cluster_find);
     assert_non_null(strstr(found->list[1].what, "the nodes are electing a leader"));
     for (size_t i = 0; i < found->n; i++) {
         assert_null(strstr(found->list[i].fix, "recover"));
@@ -230,11 +233,11 @@ static void test_cluster__one_node_alone_is_no_fault(void **)
 {
     check_worst(
         "{\"has_quorum\": true, \"can_lose_a_node\": {\"yes\": false, \"why\": \"it is the only "
-        "one\"}, \"members\": [" MEMBER("n1", "") "]}",
+        "one\"}, \"problems\": [], \"members\": [" MEMBER("n1", "") "]}",
         NULL);
     check_worst(
         "{\"has_quorum\": true, \"can_lose_a_node\": {\"yes\": false, \"why\": \"n2 catches "
-        "up\"}, \"members\": [" MEMBER("n1", "") "," MEMBER("n2", "") "]}",
+        "up\"}, \"problems\": [], \"members\": [" MEMBER("n1", "") "," MEMBER("n2", "") "]}",
         "n2 catches up");
 }
 
