@@ -272,14 +272,11 @@ static int read_answer(const struct cli_client *client, const struct cli_call *c
 static enum reason_code reason_of(struct blocking *http, const struct cli_reply *reply)
 {
     const json_t *error = json_array_get(json_object_get(reply->body, "errors"), 0);
-    unsigned status = (unsigned)reply->status;
 
     if (error != NULL) {
-        return error_reason_of(status, error);
+        return error_reason_of(error);
     }
-    return error_reason_read(status,
-                             bytes_of_string(blocking_answer_header(http, REASON_HEADER, 0)),
-                             bytes_of_string(reply->text));
+    return reason_code_parse(bytes_of_string(blocking_answer_header(http, REASON_HEADER, 0)));
 }
 
 static void print_pattern_notes(const struct blocking *http)
@@ -481,8 +478,7 @@ static const char *turn_page(const struct answer_form *form, const json_t *page,
         wrong = "it has no cursor for the next page";
     } else if (after[0] != '\0' && strcmp(form->paging->parameter, "last") == 0 &&
                json_object_get(page, "last") == NULL) {
-        wrong = "a node that runs an earlier version restarted the list; connect to a single node, "
-                "or try again";
+        wrong = "a node that runs an earlier version restarted the list: upgrade all nodes";
     }
     snprintf(after, CLI_URL_MAX, "%s", buffer_string(&next));
     buffer_release(&next);

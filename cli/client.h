@@ -130,8 +130,7 @@ void cli_reply_release(struct cli_reply *reply);
  * setting does not exist yet. */
 [[nodiscard]] int cli_fetch_or_new(const struct cli_client *client, const char *path, json_t **out);
 
-/* These functions add the value of an option to a body, but only if the option was given. That
- * includes "force", because members that run earlier versions do not know the field. */
+/* These functions add the value of an option to a body, but only if the option was given. */
 void cli_add_text(json_t *body, const char *key, const char *text);
 void cli_add_list(json_t *body, const char *key, const struct cli_list *list);
 void cli_add_force(json_t *body, bool is_forced);

@@ -244,7 +244,7 @@ paths:
   /api/v1/cluster/jobs:
     get:
       summary: List the background jobs of each node, with their last success and last error
-      description: Collected from the memory of all nodes that respond. Nodes of earlier versions are left out.
+      description: Collected from the memory of all nodes that respond.
       operationId: listClusterJobs
       tags: [Cluster]
       x-caisson-right: admin
@@ -315,7 +315,7 @@ paths:
                   address: {type: string}
                   members: {type: array, items: {type: string}}
                   proof: {type: string}
-                  cluster: {type: string, description: The cluster's id. Earlier versions do not send it.}
+                  cluster: {type: string, description: The cluster's id.}
                   cluster_proof: {type: string, description: A second HMAC that also covers the cluster's id}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/cluster/ca:
@@ -4002,7 +4002,6 @@ paths:
                   site: {$ref: '#/components/schemas/Site'}
                   voters: {type: integer, description: 'Until it is done: how many nodes of the site will vote'}
                   unasked: {type: array, items: {type: string}, description: 'Until it is done: the nodes of the other site that did not respond'}
-                  unchecked: {type: array, items: {type: string}, description: 'Until it is done: the nodes whose version does not report their disk space'}
                   lacking_files: {type: array, items: {type: string}, description: 'Until it is done: the nodes of the site that have found blob files missing on their disks'}
                   given_up: {type: string, nullable: true, description: 'Before the nodes have pledged themselves: the newer changes that `force` gives up, and how to keep them'}
                   cluster: {type: string, description: 'Once it is done: the id of the new cluster'}
@@ -5440,7 +5439,7 @@ paths:
                   repositories: {type: array, items: {$ref: '#/components/schemas/RepositoryTags'}}
                   choice:
                     type: object
-                    description: Only with choose, from version 0.10 on. There is a preview only if the outcome is possible
+                    description: Only with choose. There is a preview only if the outcome is possible
                     required: [outcome, revision, repository, promotions]
                     properties:
                       outcome:
@@ -5664,7 +5663,7 @@ paths:
                 required: [pipeline, stage, revision, raft_index, registry, images]
                 properties:
                   revision: {type: integer, nullable: true, description: "The revision at the requested time, or null if it was removed from the history"}
-                  leading: {type: boolean, description: 'As requested. Versions before 0.9 ignore the parameter and omit this'}
+                  leading: {type: boolean, description: As requested}
                   warnings:
                     type: array
                     description: For each pinned image that does not lead, or that is withdrawn and pinned because no other release has a tag
@@ -6835,8 +6834,8 @@ components:
               held_bytes: {type: integer}
               health:
                 type: string
-                enum: [good, disk_slow, behind, disk_hangs, disk_fails, stuck, worker_hangs, unknown, not_reported]
-                description: 'By its own report. unknown: there is no recent one; not_reported: it runs an earlier version'
+                enum: [good, disk_slow, behind, disk_hangs, disk_fails, stuck, worker_hangs, unknown]
+                description: 'By its own report. unknown: there is no recent one'
               disk_wait_ms: {type: integer, description: How long its disk keeps it waiting; absent if that is not known}
               out_of_inodes: {type: boolean, description: Present if its disk has no room for more files}
               certificates:

@@ -73,8 +73,7 @@ static int run_show(const struct cli_args *args)
     return cli_get(args->client, CA, print_authorities);
 }
 
-/* Makes the change, with the warning unless the cluster reports the fact as true. A node of an
- * earlier version reports nothing. */
+/* Makes the change, with the warning unless the cluster reports the fact as true. */
 static int change_or_warn(const struct cli_args *args, struct cli_change *change, const char *fact,
                           const char *warning)
 {
@@ -96,7 +95,7 @@ static int run_rotate(const struct cli_args *args)
 
     return change_or_warn(args, &change, "rotates_keys",
                           "The keys for sessions, tokens and stored secrets are not replaced, "
-                          "because that needs version 0.9 on all nodes. After the upgrade, run "
+                          "because the cluster's version is too old. After the upgrade, run "
                           "`caisson ca rotate` again.");
 }
 
@@ -111,8 +110,7 @@ static int run_forget(const struct cli_args *args)
 
     return change_or_warn(args, &change, "has_former_keys",
                           "There are no former keys for sessions and tokens to forget, so no login "
-                          "ends. To replace these keys, run `caisson ca rotate` first, with "
-                          "version 0.9 or later on all nodes.");
+                          "ends. To replace these keys, run `caisson ca rotate` first.");
 }
 
 static int run_cluster_ca(const struct cli_args *args)

@@ -128,7 +128,6 @@ static int transfer(const struct cli_client *client, const char *before, const c
     return code;
 }
 
-/* An older server refuses the path of this dry run, and does nothing. */
 static int try_transfer(const struct cli_client *client, const json_t *cluster, const char *wanted)
 {
     const struct cli_call call = {.method = "POST",
@@ -137,10 +136,7 @@ static int try_transfer(const struct cli_client *client, const json_t *cluster, 
     struct cli_reply reply;
     int code = cli_request(client, &call, &reply);
 
-    if (code == CLI_OK &&
-        (reply.why.code == REASON_UNSUPPORTED || reply.why.code == REASON_ROUTE_UNKNOWN)) {
-        cli_note("the server's version is too old to check whether it would accept this transfer");
-    } else if (code == CLI_OK) {
+    if (code == CLI_OK) {
         code = cli_reply_check(&reply);
     }
     cli_reply_release(&reply);

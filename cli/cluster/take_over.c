@@ -108,10 +108,6 @@ static void print_survey(const json_t *preview, void (*print)(const char *format
         print("These nodes of the other site could not be asked, and may have newer changes: %s.",
               names);
     }
-    cli_join(json_object_get(preview, "unchecked"), ", ", names, sizeof names);
-    if (names[0] != '\0') {
-        print("The version of these nodes does not report their free disk space: %s.", names);
-    }
     cli_join(json_object_get(preview, "lacking_files"), ", ", names, sizeof names);
     if (names[0] != '\0') {
         print(

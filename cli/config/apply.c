@@ -42,35 +42,11 @@ static void applying_release(struct applying *applying)
 
 /* --- requests --------------------------------------------------------------------------------- */
 
-/* The place of the object that a message begins with, "the group web: ..."; NULL: none. */
-static const char *place_in_message(const struct config_files *files, const char *message)
-{
-    for (size_t i = 0; i < setting_kinds_n; i++) {
-        const char *name;
-        json_t *place;
-
-        json_object_foreach(json_object_get(files->places, setting_kinds[i].name), name, place)
-        {
-            const char *start = CLI_TEXT_OF("the %s %s: ", setting_kinds[i].one,
-                                            name[0] != '\0' ? name : "of the cluster");
-
-            if (strncmp(message, start, strlen(start)) == 0) {
-                return json_string_value(place);
-            }
-        }
-    }
-    return NULL;
-}
-
 /* The place of the object that a refusal is about; NULL: none. */
 static const char *place_of(const struct config_files *files, const json_t *error)
 {
     const json_t *detail = json_object_get(error, "detail");
 
-    /* Earlier releases send no reason, and name the object only in the message. */
-    if (json_member_string(detail, "reason") == NULL) {
-        return place_in_message(files, cli_text(error, "message"));
-    }
     return json_member_string(json_object_get(files->places, cli_text(detail, "kind")),
                               cli_text(detail, "name"));
 }

@@ -53,7 +53,7 @@ static const char *amount_format(char text[CLI_URL_MAX], const json_t *object)
                     CLI_SIZE((uint64_t)json_member_int(object, "bytes", 0)));
 }
 
-/* Append sentences about the member "untagged" of a preview, which older servers do not send. They
+/* Append sentences about the member "untagged" of a preview. They
  * name at most named_max of the images that would be deleted. */
 static void describe_untagged(const json_t *preview, size_t named_max, json_t *lines)
 {
@@ -389,7 +389,7 @@ static int run_now(const struct cli_args *args)
     if (code == CLI_OK && given.is_untagged) {
         const json_t *waiting = json_object_get(json_object_get(before, "due"), "waiting");
 
-        /* An older node would ignore the condition of a deletion. */
+        /* A node before 0.10 would ignore the condition of a deletion. */
         code = json_is_true(json_object_get(waiting, "can_release"))
                    ? delete_unused(args, &n_deleted)
                    : cli_fail(CLI_FAILED, "--untagged works only after all nodes are upgraded");

@@ -143,16 +143,6 @@ static void take_answer(struct sync *sync, json_t *lease)
     }
 }
 
-/* The request's fields are fixed, so only an earlier version finds one of them unknown. */
-static int check_reply(const struct cli_client *client, const struct cli_reply *reply)
-{
-    return reply->why.code == REASON_FIELD_UNKNOWN
-               ? cli_fail(CLI_FAILED,
-                          "%s runs a version that is too old for this command: upgrade it",
-                          client->server)
-               : cli_reply_check(reply);
-}
-
 /* member: "digest" or "tag". False: there is no such image, and nothing was said. */
 static bool lease(struct sync *sync, const json_t *use, const char *repository, const char *member,
                   const char *value)
@@ -174,7 +164,7 @@ static bool lease(struct sync *sync, const json_t *use, const char *repository, 
         leave_out(sync, use, CLI_BLOCKED,
                   cli_text_or(error, "message", "the request was rejected"));
     } else if (!is_missing) {
-        code = code != CLI_OK ? code : check_reply(sync->args->client, &reply);
+        code = code != CLI_OK ? code : cli_reply_check(&reply);
         if (code == CLI_OK) {
             take_answer(sync, reply.body);
         } else {

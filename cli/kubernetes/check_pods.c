@@ -256,8 +256,7 @@ static int judge_members(const struct plan *plan, const json_t *members)
     return code;
 }
 
-/* Older nodes omit "votes". The pods may be the standby site, which votes only once it is active.
- */
+/* The pods may be the standby site, which votes only once it is active. */
 static bool is_meant_to_vote(const json_t *member)
 {
     return !json_is_false(

@@ -42,8 +42,6 @@ const struct cli_variable_help cli_variables_help[] = {
     {"CAISSON_DATA_DIR", "Administer the running node with this data directory."},
     {"CAISSON_ID_TOKEN, CAISSON_ID_TOKEN_FILE",
      "The token that a CI job logs in with, or a file that contains it."},
-    {"CAISSON_CHECK_PODS",
-     "Used by the Helm chart to run `cluster check-pods` instead of the given command."},
     {"HTTPS_PROXY, http_proxy, ALL_PROXY, NO_PROXY",
      "Proxies, as for curl or Go programs. Local connections never use one."},
     {"SSL_CERT_FILE, SSL_CERT_DIR",

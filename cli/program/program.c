@@ -20,8 +20,6 @@
 
 /* Finds the command in the tables, and handles --help and --version. */
 
-constexpr int CHECK_PODS_WORDS_MAX = 32;
-
 static const struct cli_command *commands;
 
 static int run_completion(const struct cli_args *args)
@@ -204,37 +202,16 @@ static int run_command(int n_all, char **all)
     return CLI_USAGE;
 }
 
-/* The Helm chart must also run with programs that lack `cluster check-pods`, and the image has no
- * shell that could choose. So the chart's command line is for those programs, and
- * CAISSON_CHECK_PODS has the options of the check, with spaces between them. */
-static int run_check_pods(const char *options)
-{
-    char *words[CHECK_PODS_WORDS_MAX + 1] = {};
-    char line[1024], *rest;
-    int n = 0;
-
-    if (snprintf(line, sizeof line, "caisson cluster check-pods %s", options) >= (int)sizeof line) {
-        return cli_fail(CLI_USAGE, "CAISSON_CHECK_PODS is too long");
-    }
-    while ((words[n] = strtok_r(n == 0 ? line : NULL, " ", &rest)) != NULL) {
-        if (++n > CHECK_PODS_WORDS_MAX) {
-            return cli_fail(CLI_USAGE, "CAISSON_CHECK_PODS has too many words");
-        }
-    }
-    return run_command(n, words);
-}
-
 int cli_main(const struct cli_command *const *tables, int argc, char **argv)
 {
     static struct terminal_guard out, err;
     struct cli_command *joined = cli_commands_join(tables);
-    const char *check_pods = getenv("CAISSON_CHECK_PODS");
     int code;
 
     commands = joined;
     stdout = terminal_guard(&out, stdout, isatty(STDOUT_FILENO) == 1 ? _IOLBF : _IOFBF);
     stderr = terminal_guard(&err, stderr, _IONBF);
-    code = check_pods != NULL ? run_check_pods(check_pods) : run_command(argc, argv);
+    code = run_command(argc, argv);
     free(joined);
     (void)fflush(stdout);
     /* Output to a file on a full disk must not leave half a list and succeed. A reader that

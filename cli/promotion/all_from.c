@@ -161,7 +161,7 @@ static void add_variant(json_t *items, const json_t *row, const json_t *release,
 }
 
 /* Add the variants that go with the leader, and report the releases and tags that stay behind. The
- * row's own tags or obstacle are those of the leader. A node of version 0.8 lists no releases. */
+ * row's own tags or obstacle are those of the leader. */
 static void add_releases(json_t *items, const json_t *row, const struct cli_list *more,
                          bool is_left_out)
 {

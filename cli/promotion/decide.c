@@ -240,7 +240,7 @@ static int bind_linked(const struct cli_client *client, const struct decision *d
         json_array_append_new(entries, entry);
         json_array_append(promotions, other);
     }
-    if (json_array_size(entries) > 0) { /* Earlier versions reject the member. */
+    if (json_array_size(entries) > 0) {
         json_object_set(body, "linked", entries);
     }
     json_decref(entries);

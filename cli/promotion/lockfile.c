@@ -157,19 +157,8 @@ static int refuse_old_node(const struct lock_request *request)
                     request->client->server);
 }
 
-/* Both list the images in the same order. */
-static bool has_same_images(const json_t *lock, const char *text)
-{
-    const json_t *images = json_object_get(lock, "images");
-
-    for (size_t i = 0; i < json_array_size(images) && text != NULL; i++) {
-        text = strstr(text, cli_text(json_array_get(images, i), "digest"));
-    }
-    return text != NULL;
-}
-
-/* Print the text at the log index of the JSON document, so that it is the state that was checked. A
- * load balancer may send this request to a node of an earlier version. */
+/* Print the text at the log index of the JSON document, so that it is the state that was checked.
+ */
 static int print_text(const struct lock_request *request, const json_t *lock)
 {
     struct cli_reply reply;
@@ -179,12 +168,7 @@ static int print_text(const struct lock_request *request, const json_t *lock)
     if (code != CLI_OK) {
         return code;
     }
-    if (given.wants_leader && !has_same_images(lock, reply.text)) {
-        code = cli_fail(CLI_FAILED, "two answers of the registry name different leaders: try again "
-                                    "when every node runs version 0.9 or later");
-    } else {
-        fputs(reply.text, stdout);
-    }
+    fputs(reply.text, stdout);
     cli_reply_release(&reply);
     return code;
 }

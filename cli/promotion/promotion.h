@@ -44,7 +44,7 @@ const char *cli_promotion_image(const json_t *promotion, char text[CLI_PROMOTION
  * images. It is " withdrawal" for a promotion in which no image enters. */
 const char *cli_promotion_mark(const json_t *promotion);
 /* The state of a release with its reason, such as "replaced by 1.5.0 (revision 4)". It is "-" if
- * release is NULL, because the node runs an earlier version. */
+ * release is NULL. */
 const char *cli_release_state(const json_t *release, char text[CLI_PROMOTION_TEXT_MAX]);
 /* "prod/web:1.0", or the repository and a short digest, for an entry of "withdrawn" or
  * "deleted_tags". */

@@ -44,8 +44,13 @@ struct rollback_request {
 
 /* --- the promotions --------------------------------------------------------------------------- */
 
-/* The tags that the rollback restores, by repository. The caller owns *out. Nodes of earlier
- * versions only know "changed", and their answer has no "rollback". */
+/* The member "releases" of the preview. */
+static const json_t *releases_of(const json_t *plan)
+{
+    return json_object_get(json_object_get(plan, "rollback"), "releases");
+}
+
+/* The tags that the rollback restores, by repository. The caller owns *out. */
 static int get_tags(const struct rollback_request *request, json_t **out)
 {
     struct buffer path;
@@ -63,15 +68,8 @@ static int get_tags(const struct rollback_request *request, json_t **out)
     code = cli_fetch(request->client,
                      &(struct cli_call){.method = "GET", .path = buffer_string(&path)}, out);
     buffer_release(&path);
-    if (code == CLI_OK && request->revision == NULL && json_object_get(*out, "choice") == NULL) {
-        return cli_fail(CLI_FAILED,
-                        "%s runs an older version that cannot choose the revision: use an upgraded "
-                        "node, or specify the stage or repository with --to-revision",
-                        request->client->server);
-    }
-    if (code == CLI_OK && json_object_get(*out, "rollback") == NULL &&
-        json_object_get(*out, "choice") == NULL &&
-        (given.repository != NULL || !json_is_true(json_object_get(*out, "is_changed_only")))) {
+    if (code == CLI_OK && json_object_get(*out, "choice") == NULL &&
+        (request->revision == NULL || releases_of(*out) == NULL)) {
         return cli_fail(
             CLI_FAILED,
             "%s runs an older version that cannot plan this rollback: use an upgraded node",
@@ -81,7 +79,7 @@ static int get_tags(const struct rollback_request *request, json_t **out)
 }
 
 /* A tag that moves after the plan was read must stop the rollback, which would otherwise undo a
- * release that the user has not seen. Nodes of earlier versions do not report "current". */
+ * release that the user has not seen. */
 static void add_tags(struct cli_rollback *rollback, const json_t *repositories)
 {
     for (size_t i = 0; i < json_array_size(repositories); i++) {
@@ -98,12 +96,6 @@ static void add_tags(struct cli_rollback *rollback, const json_t *repositories)
                                                        : json_object_get(current, "digest"));
         }
     }
-}
-
-/* The member "releases" of the preview; NULL until every node runs version 0.9. */
-static const json_t *releases_of(const json_t *plan)
-{
-    return json_object_get(json_object_get(plan, "rollback"), "releases");
 }
 
 static void add_releases(struct rollback_request *request, const json_t *releases)
@@ -359,10 +351,6 @@ void cli_rollback_warn_if_undoing(const json_t *promotion)
         return;
     }
     (void)fflush(stdout);
-    if (undone == NULL) {
-        cli_note("this node runs an older version, and cannot tell whether this undoes an earlier "
-                 "rollback");
-    }
     for (size_t i = 0; i < json_array_size(undone); i++) {
         warn_of_undoing(json_array_get(undone, i));
     }

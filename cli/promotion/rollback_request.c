@@ -180,7 +180,7 @@ static json_t *all_entries(const struct cli_rollback *rollback)
     return all;
 }
 
-/* Nodes of earlier versions refuse the member "withdraw". The caller owns the result. */
+/* The caller owns the result. */
 static json_t *body_of(const struct cli_rollback *rollback, const json_t *part, bool is_dry_run)
 {
     json_t *body = json_deep_copy(rollback->body), *expect = json_object();

@@ -114,8 +114,7 @@ static int note_coverage(const json_t *document)
 
 /* Scripts rely on exact names, but somebody who asks for log4j also means log4j-core. Names the
  * packages that have the text in their name, except for those of the listed findings (NULL: none).
- * A script neither waits for this second search nor fails with it. A node of an earlier version
- * finds only the exact name. */
+ * A script neither waits for this second search nor fails with it. */
 static int note_similar_packages(const struct cli_client *client, const char *text,
                                  const char *repository, const json_t *listed)
 {

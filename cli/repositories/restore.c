@@ -172,9 +172,7 @@ static void note_attachments(const struct cli_client *client, const struct cli_i
         const json_t *item = json_array_get(items, i);
         char name[CLI_URL_MAX];
 
-        /* Earlier releases ignore the filter, and list everything. */
-        is_known = json_object_get(item, "subject") != NULL;
-        if (is_known && json_is_true(json_object_get(item, "can_return"))) {
+        if (json_is_true(json_object_get(item, "can_return"))) {
             cli_note("an attachment that was deleted at %s was not restored; to restore it, run: "
                      "caisson tag restore %s",
                      cli_text(item, "time"), name_of(item, name));

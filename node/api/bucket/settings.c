@@ -45,7 +45,6 @@ json_t *bucket_json(const struct bucket_record *record)
         networks_json(record->redirect_networks), "public_endpoint",
         json_of_text(record->public_endpoint), "adopt_prefix", json_of_text(record->adopt_prefix),
         "delete_adopted", record->deletes_adopted);
-    /* Only if they are set: clients send this object back, also to older members. */
     if (record->encryption.size > 0) {
         json_object_set_new(object, "encryption", json_of_text(record->encryption));
     }

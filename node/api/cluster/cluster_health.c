@@ -505,7 +505,6 @@ static void judge_probes(struct judge *judge, const struct node_facts *from,
     }
 }
 
-/* A member of an earlier version tells nothing, so only the other end of its links counts. */
 static void judge_pair(struct judge *judge, const struct node_facts *a, const struct node_facts *b)
 {
     const char *port_a = port_of(a->told->member.address);
@@ -692,29 +691,14 @@ static void explain_yes(const struct judge *judge)
     const char *copies = judge->view->under_replicated > 0 ? "only new blobs are waiting for a copy"
                                                            : "all blobs are fully replicated";
     char *why = judge->out->why;
-    const char *old = NULL;
     char storage[48] = "";
-    size_t n_old = 0;
 
     if (judge->n_storage > 0) {
         snprintf(storage, sizeof storage, " and %zu storage node%s", judge->n_storage,
                  judge->n_storage == 1 ? "" : "s");
     }
-    for (size_t i = 0; i < judge->n; i++) {
-        if (judge->nodes[i].told->health == HEALTH_UNTOLD && n_old++ == 0) {
-            old = judge->nodes[i].member->name;
-        }
-    }
-    if (old == NULL) {
-        snprintf(why, CLUSTER_HEALTH_TEXT_MAX,
-                 "all %zu voters%s are healthy and reach each other, %s", judge->n_voters, storage,
-                 copies);
-    } else {
-        snprintf(why, CLUSTER_HEALTH_TEXT_MAX,
-                 "all %zu voters%s reachable, %s; nodes of an earlier version, such as %s, do not "
-                 "report on their disks and connections, and were only checked from the others",
-                 judge->n_voters, storage, copies, old);
-    }
+    snprintf(why, CLUSTER_HEALTH_TEXT_MAX, "all %zu voters%s are healthy and reach each other, %s",
+             judge->n_voters, storage, copies);
 }
 
 /* --- public ----------------------------------------------------------------------------------- */

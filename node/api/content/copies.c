@@ -57,7 +57,7 @@ static json_t *notice(struct catalog_txn *txn, const struct replication_setting 
         n_members, n_members == 1 ? "" : "s", now.copies, now.write_quorum);
 }
 
-/* Content on disks alone has no such member, as before there were buckets. */
+/* Content on disks alone has no such member. */
 static void add_store(json_t *object, const struct replication_setting *setting)
 {
     if (setting->store != STORE_DISK) {

@@ -350,7 +350,7 @@ enum error repositories_get(struct api_call *call)
     if (error == OK) {
         exchange_view_access(call->exchange, call->txn, &listing.access);
         call->answer = page_json(&listing);
-        if (glob.size > 0) { /* Earlier versions ignore it, and clients must be able to tell. */
+        if (glob.size > 0) {
             json_object_set_new(call->answer, "pattern", json_of_text(glob));
         }
     }

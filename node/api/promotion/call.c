@@ -381,8 +381,8 @@ static bool has_lost_client(struct promotion_call *call)
     return exchange_is_gone(call->exchange) || !exchange_is_confirmed(call->exchange);
 }
 
-/* Until when the call waits for layers, by the monotonic clock. Most such waits are short, and a
- * client that was told "committed" by earlier versions should still be. */
+/* Until when the call waits for layers, by the monotonic clock. Most such waits are short, so even
+ * a client that did not ask to wait is usually told "committed". */
 static uint64_t layers_deadline_ms(const struct promotion_call *call)
 {
     return call->body.wait_ms > 0 ? call->deadline_ms : call->began_ms + LAYERS_MS;

@@ -239,7 +239,7 @@ static enum error check_login(struct catalog_txn *txn, struct bytes name,
     return error;
 }
 
-/* Stricter than the log, which must accept settings of older versions: "http://host:" usually comes
+/* Stricter than the log, whose rules cannot change: "http://host:" usually comes
  * from a script whose port is unset. */
 static enum error check_port(const char *upstream, struct reason *why)
 {

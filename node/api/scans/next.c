@@ -36,7 +36,7 @@ constexpr uint64_t FUTURE_MS = 24 * 3600 * 1000;
 struct question {
     struct scan_greeting greeting; /* Borrows from the body. */
     struct digest database; /* Algorithm 0: it has not loaded the one that the scanner names. */
-    bool names_databases;   /* Workers of earlier versions do not. */
+    bool names_databases;   /* The body has "loaded". */
     bool is_leaving;
     uint64_t wait_ms, began_ms;
     bool has_greeted;
@@ -97,8 +97,8 @@ static enum error read_database(struct api_call *call, struct scan_greeting *out
 }
 
 /* "loaded": [{"name", "digest", "time"}]. For a short while after a change of the settings, a
- * worker still names what the scanner no longer does. Workers of earlier versions only give the
- * time. */
+ * worker still names what the scanner no longer does. The member is optional; without it, only
+ * "database_time" counts. */
 static enum error read_loaded(struct api_call *call, const struct scanner_record *scanner,
                               struct scanner_loaded *out)
 {

@@ -136,18 +136,10 @@ def test_a_lock_file_is_of_the_revision_that_was_checked(run, form, chosen):
         assert done.stdout == "api at 7\nweb at 7\n", done
 
 
-@pytest.mark.parametrize("knows_json, reason", [(False, "ignores --leading"), (True, "different leaders")])
-def test_a_node_that_ignores_leading_fails_the_command(run, knows_json, reason):
-    """Behind a load balancer, only the request for the text may reach an earlier version."""
-    def answer(query):
-        if query["format"] == "env":
-            return 'WEB_IMAGE="prod/web@sha256:191"\n'
-        lock = {"images": [{"repository": "prod/web", "digest": "sha256:200"}]}
-        return {**lock, "leading": True} if knows_json else lock
-
-    with stage_of(answer) as url:
+def test_a_node_that_ignores_leading_fails_the_command(run):
+    with stage_of(lambda query: {"images": [{"repository": "prod/web", "digest": "sha256:200"}]}) as url:
         done = run("stage", "lockfile", "prod", "--pipeline", "shop", "--leading", "--format", "env", "--server", url)
-    assert (done.returncode, done.stdout) == (1, "") and reason in done.stderr, done
+    assert (done.returncode, done.stdout) == (1, "") and "ignores --leading" in done.stderr, done
 
 
 def test_a_digest_tells_where_it_was(cluster):

@@ -47,23 +47,14 @@ def test_every_node_gives_the_same_reason(cluster):
 
 
 @pytest.mark.parametrize("error, is_earlier", [
-    ({"message": "there is nothing at this path"}, True),
     ({"message": "in other words", "detail": {"reason": "ROUTE_UNKNOWN"}}, True),
+    ({"message": "there is nothing at this path"}, False),
     ({"message": "there is nothing at this path", "detail": {"reason": "NOT_FOUND"}}, False)])
-def test_a_command_reads_the_sentence_only_without_a_reason(run, error, is_earlier):
+def test_a_command_reads_the_reason_and_not_the_sentence(run, error, is_earlier):
     with receiver.Receiver(receiver.Answer(404, json.dumps({"errors": [error]}).encode())) as server:
         done = run("quarantine", caisson.digest_of(b""), "--reason", "bad", "--dry-run", "--server", server.url)
     assert server.requests and done.returncode == 1, done
     assert ("runs a version that is too old" in done.stderr) == is_earlier, done
-
-
-@pytest.mark.parametrize("details, is_named", [({}, True), ({"reason": "INVALID"}, False)])
-def test_apply_finds_the_file_by_the_sentence_only_without_a_reason(run, tmp_path, details, is_named):
-    (tmp_path / "web.yaml").write_text("kind: group\nname: web\nmembers: []\n")
-    error = {"code": "INVALID", "message": "the group web: it is refused", "detail": details}
-    with receiver.Receiver(receiver.Answer(400, json.dumps({"errors": [error]}).encode())) as server:
-        done = run("apply", "-f", str(tmp_path / "web.yaml"), "--yes", "--server", server.url)
-    assert "it is refused" in done.stderr and ("web.yaml" in done.stderr) == is_named, done
 
 
 def test_only_the_remedy_gets_a_new_spelling(cluster):
