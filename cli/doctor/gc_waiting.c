@@ -18,21 +18,17 @@
     "To find them, run `caisson image list REPOSITORY --untagged`. Delete those that no longer "   \
     "run with `caisson image delete REPOSITORY@DIGEST`, and then run `caisson gc run --now`."
 
-static void advise_release(const json_t *waiting, struct findings *out)
+static void advise_release(const json_t *, struct findings *out)
 {
-    findings_fix(out, "To remove them now, run `caisson gc run --now`%s.",
-                 json_is_true(json_object_get(waiting, "can_release"))
-                     ? ". They cannot be restored afterwards"
-                     : " after all nodes are upgraded");
+    findings_fix(out, "To remove them now, run `caisson gc run --now`. They cannot be "
+                      "restored afterwards.");
 }
 
 static void advise_lease(const json_t *waiting, struct findings *out)
 {
     const char *lease = cli_text(waiting, "lease");
 
-    if (!json_is_true(json_object_get(waiting, "can_release"))) {
-        findings_fix(out, "You can shorten this wait after all nodes are upgraded.");
-    } else if (edit_is_shorter(SHORT_LEASE, lease)) {
+    if (edit_is_shorter(SHORT_LEASE, lease)) {
         findings_fix(
             out,
             "If no push is running, `caisson gc update --lease %s --force` removes them "
@@ -42,15 +38,11 @@ static void advise_lease(const json_t *waiting, struct findings *out)
     }
 }
 
-static void advise_untagged(const json_t *waiting, struct findings *out)
+static void advise_untagged(const json_t *, struct findings *out)
 {
-    findings_fix(out,
-                 "To delete them permanently, run `caisson gc run --now --untagged`%s. It keeps "
-                 "images that have a lease, were pulled recently or are being pushed. Add "
-                 "--dry-run to list them first.",
-                 json_is_true(json_object_get(waiting, "can_release"))
-                     ? ""
-                     : " after all nodes are upgraded");
+    findings_fix(out, "To delete them permanently, run `caisson gc run --now --untagged`. It keeps "
+                      "images that have a lease, were pulled recently or are being pushed. Add "
+                      "--dry-run to list them first.");
 }
 
 static const struct wait_reason {
