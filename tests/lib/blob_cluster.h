@@ -63,7 +63,7 @@ struct test_node {
     struct content content;
     uint64_t id;
     char directory[80], url[96], internal[64];
-    const struct route *client_routes[3], *peer_routes[4]; /* End with NULL. */
+    const struct route *client_routes[3], *peer_routes[5]; /* End with NULL. */
     struct http_listener *clients, *peers_listener;
     struct tls_context *tls;
     struct buffer certificate, key;

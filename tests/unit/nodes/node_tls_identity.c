@@ -82,7 +82,7 @@ static int setup(void **state)
     command = fixture_command();
     id = fixture_id(&fixture->catalog);
     command_member_announce(&command, &id, text_of("node/one"), fixture->files.identity.member,
-                            LEVEL_6, text_of("1.0"));
+                            LEVEL_12, text_of("1.0"));
     assert_int_equal(fixture_apply(&fixture->catalog, &command), OK);
     *state = fixture;
     return 0;

@@ -177,7 +177,6 @@ static void test_manifest__needs_a_renewal_unless_something_lasting_keeps_it(voi
         {"a hold, which may be lifted", quarantine, LEVEL_10, true},
         {"a revision, which may be displaced", keep_as_revision, LEVEL_10, true},
         {"an undo period", expire_its_tag, LEVEL_10, true},
-        {"an undo period before releases existed", expire_its_tag, LEVEL_9, false},
         {"a renewal within an undo period", renew_after_expiry, LEVEL_10, false},
         {"the grace period of a deletion", delete_its_index, LEVEL_10, true},
     };

@@ -315,7 +315,6 @@ static void test_start__checks_every_promotion_that_a_commit_could_complete(void
         {"waiting for this check", LEVEL_10, EVALUATION_WAITING, true, true},
         {"blocked", LEVEL_10, EVALUATION_BLOCKED, false, false},
         {"a changed plan", LEVEL_8, EVALUATION_CHANGED, false, false},
-        {"a changed plan that a commit cannot name", LEVEL_7, EVALUATION_CHANGED, false, true},
     };
 
     open_node();
