@@ -185,9 +185,10 @@ static void node_listen(struct test_node *node, const char *clients, const char 
 
     node->client_routes[0] = node->peer_routes[0] = routes_blobs;
     node->peer_routes[1] = routes_internal;
+    node->peer_routes[2] = routes_uploads_of_peers;
     if (cluster.part != NULL) {
         node->client_routes[1] = cluster.part->clients;
-        node->peer_routes[2] = cluster.part->peers;
+        node->peer_routes[3] = cluster.part->peers;
     }
     assert_int_equal(http_listener_open(&options, &node->clients, NULL), OK);
     http_listener_address(node->clients, address);
