@@ -11,6 +11,7 @@
 #include "cli/report.h"
 #include "store/catalog/access/account_name.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -94,6 +95,28 @@ int cli_common_option_words(const char *argument)
     return option->kind == CLI_FLAG || strchr(argument, '=') != NULL ? 1 : 2;
 }
 
+/* Names an option that continues the unknown one, such as --token-file for --token. The value is
+ * left out, because it may be a secret: --password=... */
+static void refuse_option(const struct cli_command *command, const char *argument)
+{
+    const struct cli_option *tables[CLI_TABLES_MAX];
+    size_t size = strcspn(argument, "=");
+    const char *advice = "use --help to list its options";
+    char guess[128];
+
+    cli_option_tables(command->action, tables);
+    for (size_t i = 0; tables[i] != NULL; i++) {
+        for (const struct cli_option *option = tables[i]; option->name != NULL; option++) {
+            if (strncmp(option->name, argument, size) == 0 && option->name[size] == '-') {
+                snprintf(guess, sizeof guess, "did you mean %s? Use --help to list its options",
+                         option->name);
+                advice = guess;
+            }
+        }
+    }
+    cli_fail(CLI_USAGE, "'%s' has no option %.*s; %s", command->name, (int)size, argument, advice);
+}
+
 /* Read the option at argv[*i]. Advances *i if the value is an argument of its own. */
 static bool take_option(int argc, char **argv, int *i, const struct cli_command *command,
                         const struct cli_option **given)
@@ -103,9 +126,7 @@ static bool take_option(int argc, char **argv, int *i, const struct cli_command 
         cli_option_find(command->action, format != NULL ? "-o" : argv[*i]);
 
     if (option == NULL) {
-        /* Without its value, which may be a secret: --password=... */
-        cli_fail(CLI_USAGE, "'%s' has no option %.*s; use --help to list its options",
-                 command->name, (int)strcspn(argv[*i], "="), argv[*i]);
+        refuse_option(command, argv[*i]);
         return false;
     }
     if (format != NULL) {

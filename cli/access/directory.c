@@ -6,7 +6,6 @@
 #include "cli/config/setting.h"
 #include "cli/input.h"
 #include "cli/options.h"
-#include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
 

@@ -9,7 +9,6 @@
 #include "cli/backup/restore_point.h"
 #include "cli/change.h"
 #include "cli/cli.h"
-#include "cli/client.h"
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/quantity.h"

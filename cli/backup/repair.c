@@ -124,15 +124,8 @@ static int list_lost(const struct cli_client *client, struct contents *out)
     struct listing listing = {.out = out};
     const struct cli_call call = {
         .method = "GET", .path = "/api/v1/lost/blobs", .page_cb = add_page, .data = &listing};
-    struct cli_reply reply;
-    int code = cli_request(client, &call, &reply);
+    int code = cli_fetch(client, &call, NULL);
 
-    if (code == CLI_OK && reply.status == 404) {
-        code = cli_fail(CLI_FAILED, "the node's version does not support repairs: upgrade the "
-                                    "cluster, or use `caisson image import --from-backup`");
-    }
-    code = code != CLI_OK ? code : cli_reply_check(&reply);
-    cli_reply_release(&reply);
     return code == CLI_OK && listing.is_malformed
                ? cli_fail(CLI_FAILED, "the cluster's list of lost content cannot be read")
                : code;

@@ -1,5 +1,4 @@
 #include "base/clock.h"
-#include "base/reason_code.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"
@@ -133,13 +132,8 @@ static int try_transfer(const struct cli_client *client, const json_t *cluster, 
     const struct cli_call call = {.method = "POST",
                                   .path = "/api/v1/dry-run/cluster/leader",
                                   .body = json_pack("{s:s*}", "member", wanted)};
-    struct cli_reply reply;
-    int code = cli_request(client, &call, &reply);
+    int code = cli_fetch(client, &call, NULL);
 
-    if (code == CLI_OK) {
-        code = cli_reply_check(&reply);
-    }
-    cli_reply_release(&reply);
     if (code != CLI_OK) {
         return code;
     }

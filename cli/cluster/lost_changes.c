@@ -224,15 +224,12 @@ static int forget(const struct cli_args *args, const char *name, const json_t *r
 int lost_changes_forget(const struct cli_args *args)
 {
     const char *name = args->items[0];
-    struct cli_reply reply;
-    int code = cli_request(args->client, &(struct cli_call){.method = "GET", .path = PATH}, &reply);
+    json_t *body;
+    int code = cli_fetch(args->client, &(struct cli_call){.method = "GET", .path = PATH}, &body);
 
     if (code == CLI_OK) {
-        code = cli_reply_check(&reply);
+        code = forget(args, name, find_report(json_object_get(body, "reports"), name));
     }
-    if (code == CLI_OK) {
-        code = forget(args, name, find_report(json_object_get(reply.body, "reports"), name));
-    }
-    cli_reply_release(&reply);
+    json_decref(body);
     return code;
 }

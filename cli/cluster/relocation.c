@@ -24,7 +24,6 @@
 #include "node/cluster/label_json.h"
 #include "node/cluster/member_probe.h"
 #include "node/core/own_address.h"
-#include "node/serve/addresses.h"
 #include "node/serve/identity.h"
 
 #include <inttypes.h>

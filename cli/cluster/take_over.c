@@ -98,11 +98,6 @@ static void print_survey(const json_t *preview, void (*print)(const char *format
     const char *given_up = json_member_string(preview, "given_up");
     char names[NAMES_MAX];
 
-    if (json_object_get(preview, "unasked") == NULL) {
-        print("The version of this node neither looks for newer changes at the other site, nor "
-              "checks the free disk space.");
-        return;
-    }
     cli_join(json_object_get(preview, "unasked"), ", ", names, sizeof names);
     if (names[0] != '\0') {
         print("These nodes of the other site could not be asked, and may have newer changes: %s.",

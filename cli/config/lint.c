@@ -42,8 +42,7 @@ json_t *config_lint_notes(const struct config_files *files)
         if (config_lacks_forward_only(document)) {
             WARN(notes,
                  "note: pipeline %s, " CONFIG_BACKWARD_RISK
-                 "; set forward_only: true once all nodes are upgraded, or forward_only: false if "
-                 "this is intended",
+                 "; set forward_only: true, or forward_only: false if this is intended",
                  cli_text(document, "pipeline"));
         }
     }

@@ -4,7 +4,6 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "base/reason_code.h"
 #include "base/text/duration.h"
 #include "cli/answers.h"
 #include "cli/cli.h"

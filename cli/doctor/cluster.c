@@ -383,14 +383,13 @@ void cluster_time_find(const json_t *cluster, uint64_t now_ms, struct findings *
     "Delete images and run `caisson gc run --now`, or use a larger disk (free_space_mark is the "  \
     "limit)."
 
-/* kept_free: space that uploads must leave free, if the member does not tell. A member that has not
- * reported yet has no sizes. */
-static void find_disk(const json_t *member, int64_t kept_free, struct findings *out)
+/* A member that has not reported yet has no sizes. */
+static void find_disk(const json_t *member, struct findings *out)
 {
     int64_t total = json_member_int(member, "total_bytes", 0);
     int64_t free_bytes = json_member_int(member, "free_bytes", total);
     int64_t part = total > 0 ? free_bytes / (total / 100 + 1) : 100;
-    bool is_full = total > 0 && free_bytes < json_member_int(member, "kept_free_bytes", kept_free);
+    bool is_full = total > 0 && free_bytes < json_member_int(member, "kept_free_bytes", 0);
     /* No push waits for a disk of the standby site. */
     enum finding_level worst = cli_member_is_standby(member) ? FINDING_SOON : FINDING_BAD;
 
@@ -530,7 +529,6 @@ void cluster_find(const json_t *cluster, struct findings *out)
     const json_t *members = json_object_get(cluster, "members");
     const json_t *redundancy = json_object_get(cluster, "can_lose_a_node");
     const char *why = json_member_string(redundancy, "why");
-    int64_t kept_free = json_member_int(json_object_get(cluster, "node"), "kept_free_bytes", 0);
     int64_t usual_ms = usual_skew(members);
     json_t *member;
     size_t i, n_before = findings_count(out);
@@ -546,7 +544,7 @@ void cluster_find(const json_t *cluster, struct findings *out)
     }
     json_array_foreach(members, i, member)
     {
-        find_disk(member, kept_free, out);
+        find_disk(member, out);
         find_clock(member, usual_ms, out);
         find_slow_disk(member, out);
     }

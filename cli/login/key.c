@@ -45,19 +45,15 @@ static bool is_by_sign_on(void)
 static int fetch_keys(const struct cli_client *client, const char *text, json_t **keys,
                       json_t **own)
 {
-    struct cli_reply reply;
-    json_t *session = NULL;
-    int code = cli_request(client, &(struct cli_call){"GET", KEYS}, &reply);
+    json_t *body, *session = NULL;
+    int code = cli_fetch(client, &(struct cli_call){"GET", KEYS}, &body);
     const char *whole;
 
     if (code == CLI_OK) {
-        code = cli_reply_check(&reply);
-        if (code == CLI_OK) {
-            code = cli_fetch(client, &(struct cli_call){"GET", "/api/v1/session"}, &session);
-        }
+        code = cli_fetch(client, &(struct cli_call){"GET", "/api/v1/session"}, &session);
     }
     whole = CLI_TEXT_OF("%s@%s", cli_text(session, "name"), text);
-    *keys = code == CLI_OK ? json_incref(json_object_get(reply.body, "keys")) : NULL;
+    *keys = code == CLI_OK ? json_incref(json_object_get(body, "keys")) : NULL;
     *own = NULL;
     for (size_t i = 0; i < json_array_size(*keys); i++) {
         const char *name = cli_text(json_array_get(*keys, i), "name");
@@ -67,7 +63,7 @@ static int fetch_keys(const struct cli_client *client, const char *text, json_t 
         }
     }
     json_decref(session);
-    cli_reply_release(&reply);
+    json_decref(body);
     return code;
 }
 

@@ -1,7 +1,6 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/escape.h"
-#include "base/reason_code.h"
 #include "cli/answers.h"
 #include "cli/change.h"
 #include "cli/cli.h"
@@ -238,12 +237,11 @@ static int run_quarantine(const struct cli_args *args)
 
 /* --- delete, unfreeze, unquarantine ----------------------------------------------------------- */
 
-/* The promotions that lifting all these holds would release. The caller owns *out, which is NULL
- * if the server is too old to tell. */
+/* The promotions that lifting all these holds would release. The caller owns *out. */
 static int fetch_released(const struct cli_args *args, const json_t *holds, json_t **out)
 {
-    struct cli_reply reply;
     struct buffer path;
+    json_t *answer;
     int code;
 
     buffer_init(&path, SIZE_MAX / 8);
@@ -252,14 +250,10 @@ static int fetch_released(const struct cli_args *args, const json_t *holds, json
         escape_form(&path, bytes_of_string(cli_text(json_array_get(holds, i), "id")));
         buffer_append_string(&path, i == 0 ? "/promotions" : "");
     }
-    code = cli_request(args->client,
-                       &(struct cli_call){.method = "GET", .path = buffer_string(&path)}, &reply);
-    *out = NULL;
-    if (code == CLI_OK && reply.why.code != REASON_ROUTE_UNKNOWN) {
-        code = cli_reply_check(&reply);
-        *out = json_incref(json_object_get(reply.body, "promotions"));
-    }
-    cli_reply_release(&reply);
+    code = cli_fetch(args->client,
+                     &(struct cli_call){.method = "GET", .path = buffer_string(&path)}, &answer);
+    *out = json_incref(json_object_get(answer, "promotions"));
+    json_decref(answer);
     buffer_release(&path);
     return code;
 }
@@ -401,18 +395,16 @@ static void say_all_released(const struct cli_args *args, const json_t *released
     json_decref(movers);
 }
 
-/* Show what lifting the holds sets in motion, and ask unless that is known to be nothing. */
+/* Show what lifting the holds sets in motion, and ask unless that is nothing. */
 static int confirm_lift(const struct cli_args *args, const json_t *released)
 {
     if (cli_asks(args) || (!cli_wants_data() && !cli_is_quiet())) {
-        if (released == NULL) {
-            say(args, "the server is too old to list the promotions that will commit");
-        } else if (json_array_size(released) == 0 && args->is_dry_run) {
+        if (json_array_size(released) == 0 && args->is_dry_run) {
             say(args, "no open promotion will commit");
         }
         say_all_released(args, released);
     }
-    return released != NULL && json_array_size(released) == 0
+    return json_array_size(released) == 0
                ? CLI_OK
                : cli_confirm(args, "Lift the hold, and let the promotions continue?");
 }
@@ -573,7 +565,7 @@ static const char *advice_about(const json_t *hold)
 }
 
 /* Fetch the holds, with those that cover a digest, or the stage of a pipeline. stage: NULL for a
- * digest. The caller owns *out, which lacks "covering" if the server is too old to tell. */
+ * digest. The caller owns *out. */
 static int fetch_covering(const struct cli_args *args, const char *key, const char *value,
                           const char *stage, json_t **out)
 {
@@ -590,7 +582,10 @@ static int fetch_covering(const struct cli_args *args, const char *key, const ch
     code = cli_fetch(args->client,
                      &(struct cli_call){.method = "GET", .path = buffer_string(&path)}, out);
     buffer_release(&path);
-    return code;
+    return code == CLI_OK && json_object_get(*out, "covering") == NULL
+               ? cli_fail(CLI_FAILED,
+                          "the server does not tell which other holds apply: see caisson hold list")
+               : code;
 }
 
 /* Name the quarantines that still block the image: those of its index, of its parts, and of an
@@ -602,11 +597,6 @@ static int report_quarantines(const struct cli_args *args, const char *digest, c
     int code = fetch_covering(args, "digest", digest, NULL, &answer);
 
     covering = json_object_get(answer, "covering");
-    if (code == CLI_OK && covering == NULL) {
-        cli_note("the server is too old to tell whether other quarantines block %s: see caisson "
-                 "hold list",
-                 args->items[0]);
-    }
     if (json_is_false(json_object_get(answer, "is_covering_complete"))) {
         code = cli_fail(CLI_FAILED,
                         "%s is incomplete or in too many repositories, so other quarantines may "
@@ -697,14 +687,6 @@ static int run_unquarantine(const struct cli_args *args)
     return with_holds(args, unquarantine);
 }
 
-/* If the server does not say which holds cover a stage, any pattern may. */
-static bool may_cover(const json_t *hold, const char *pipeline, const char *stage)
-{
-    return !has(hold, "kind", "quarantine") &&
-           (has(hold, "pipeline", "") || has(hold, "pipeline", pipeline)) &&
-           (has(hold, "stage", "") || has(hold, "stage", stage));
-}
-
 /* Is it a freeze of just this stage? One that names no pipeline is so only if no other has a stage
  * of this name, which is known if the pipeline was found by it. */
 static bool is_freeze_of(const json_t *hold, const char *pipeline, const char *stage)
@@ -720,28 +702,22 @@ static bool is_freeze_of(const json_t *hold, const char *pipeline, const char *s
 static int report_freezes(const struct cli_args *args, const char *pipeline, const json_t *lifted)
 {
     const char *stage = args->items[0];
-    const json_t *holds, *covering, *list;
+    const json_t *holds, *covering;
     json_t *answer;
     int code = fetch_covering(args, "pipeline", pipeline, stage, &answer);
 
     holds = json_object_get(answer, "holds");
     covering = json_object_get(answer, "covering");
-    list = covering != NULL ? covering : holds;
-    if (code == CLI_OK && covering == NULL) {
-        code = cli_filtered_list_check(answer);
-    }
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const char *id = cli_text(json_array_get(list, i), "id");
+    for (size_t i = 0; i < json_array_size(covering); i++) {
+        const char *id = cli_text(json_array_get(covering, i), "id");
         const json_t *hold = find_by_id(holds, id);
         const char *repositories = cli_text(hold, "repositories");
 
-        if (find_by_id(lifted, id) != NULL ||
-            (covering == NULL && !may_cover(hold, pipeline, stage))) {
+        if (find_by_id(lifted, id) != NULL) {
             continue;
         }
-        if (has(json_array_get(list, i), "kind", "freeze")) {
-            cli_note("another hold %s %s%s%s: %s %s",
-                     covering == NULL && repositories[0] != '\0' ? "may freeze" : "freezes", stage,
+        if (has(json_array_get(covering, i), "kind", "freeze")) {
+            cli_note("another hold freezes %s%s%s: %s %s", stage,
                      repositories[0] != '\0' ? " for " : "", repositories, advice_about(hold), id);
             code = CLI_BLOCKED;
         } else if (hold != NULL) {

@@ -27,21 +27,9 @@
 static struct {
     const char *pipeline, *stage, *since, *state, *findings, *limit;
     bool scans;
-    uint64_t since_ms; /* 0: no --since. */
 } given;
 
 /* --- one promotion ---------------------------------------------------------------------------- */
-
-static int get(const struct cli_args *args, enum cli_pick pick, const char *suffix,
-               void (*print)(const json_t *body))
-{
-    char id[CLI_ID_MAX];
-    int code = cli_promotion_find(args->client, args->items[0], pick, id);
-
-    return code != CLI_OK
-               ? code
-               : cli_get(args->client, CLI_PATH("/api/v1/promotions/%s%s", id, suffix), print);
-}
 
 static int run_show(const struct cli_args *args)
 {
@@ -104,9 +92,18 @@ static const struct cli_option receipt_options[] = {
 
 static int run_receipt(const struct cli_args *args)
 {
-    return given.findings != NULL
-               ? print_findings(args)
-               : get(args, CLI_PICK_NONE, given.scans ? "/scans" : "/receipt", cli_print_data);
+    char id[CLI_ID_MAX];
+    int code;
+
+    if (given.findings != NULL) {
+        return print_findings(args);
+    }
+    code = cli_promotion_find(args->client, args->items[0], CLI_PICK_NONE, id);
+    return code != CLI_OK ? code
+                          : cli_get(args->client,
+                                    CLI_PATH("/api/v1/promotions/%s/%s", id,
+                                             given.scans ? "scans" : "receipt"),
+                                    cli_print_data);
 }
 
 static void print_explanation(const struct cli_client *client, const char *id,
@@ -179,15 +176,16 @@ static bool add_since(char *path, size_t size)
     size_t used = strlen(path);
     char utc[CLOCK_TEXT_MAX];
     struct reason why = {""};
+    uint64_t since_ms;
 
     if (given.since == NULL) {
         return true;
     }
-    if (instant_parse(bytes_of_string(given.since), clock_wall_ms(), &given.since_ms, &why) != OK) {
+    if (instant_parse(bytes_of_string(given.since), clock_wall_ms(), &since_ms, &why) != OK) {
         (void)cli_fail(CLI_USAGE, "--since: %s", why.text);
         return false;
     }
-    clock_format(given.since_ms, utc);
+    clock_format(since_ms, utc);
     snprintf(path + used, size - used, "%ssince=%s", strchr(path, '?') == NULL ? "?" : "&", utc);
     return true;
 }
@@ -271,16 +269,6 @@ static int check_list(const struct cli_client *client, const json_t *list)
 {
     int code;
 
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const json_t *promotion = json_array_get(list, i);
-
-        if ((given.stage != NULL && strcmp(cli_text(promotion, "to"), given.stage) != 0) ||
-            cli_time_of(json_object_get(promotion, "created")) < given.since_ms) {
-            return cli_fail(CLI_FAILED,
-                            "this list is not filtered, because the node runs an older "
-                            "version without --stage and --since: use an upgraded node");
-        }
-    }
     if (json_array_size(list) > 0) {
         return CLI_OK;
     }

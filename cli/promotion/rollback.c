@@ -68,8 +68,10 @@ static int get_tags(const struct rollback_request *request, json_t **out)
     code = cli_fetch(request->client,
                      &(struct cli_call){.method = "GET", .path = buffer_string(&path)}, out);
     buffer_release(&path);
-    if (code == CLI_OK && json_object_get(*out, "choice") == NULL &&
-        (request->revision == NULL || releases_of(*out) == NULL)) {
+    /* Without these members, only some of the rollback would be requested. */
+    if (code == CLI_OK &&
+        (json_object_get(*out, "choice") == NULL ||
+         (json_object_get(*out, "rollback") != NULL && releases_of(*out) == NULL))) {
         return cli_fail(
             CLI_FAILED,
             "%s runs an older version that cannot plan this rollback: use an upgraded node",
@@ -125,19 +127,6 @@ static void add_releases(struct rollback_request *request, const json_t *release
                     json_object_get(releases, "revision_is_chosen"));
     json_object_set_new(rollback->body, "hold",
                         json_string(given.repository != NULL ? "repository" : "stage"));
-}
-
-static int read_plan(struct rollback_request *request, const json_t *plan)
-{
-    add_tags(&request->rollback, json_object_get(plan, "repositories"));
-    if (releases_of(plan) != NULL) {
-        add_releases(request, releases_of(plan));
-    } else if (given.deletes_tags) {
-        return cli_fail(CLI_FAILED,
-                        "--delete-tags requires version 0.9 on every node: finish the upgrade, or "
-                        "roll back without it");
-    }
-    return CLI_OK;
 }
 
 /* "2 tags are newer than revision 7 and stay: ...". one, many: the verb and what follows it. */
@@ -525,7 +514,7 @@ static int follow_plan(const struct cli_args *args, struct rollback_request *req
     long long revision = json_member_int(choice, "revision", 0);
     int code;
 
-    if (choice != NULL && revision == 0) {
+    if (revision == 0) {
         code = explain_choice(request, plan);
         warn_of_waiting(json_object_get(choice, "waiting"));
         return code;
@@ -539,8 +528,9 @@ static int follow_plan(const struct cli_args *args, struct rollback_request *req
                                           : cli_text_or(choice, "repository", request->stage),
                  revision);
     }
-    code = read_plan(request, plan);
-    code = code != CLI_OK ? code : confirm_revision(args, request, plan);
+    add_tags(&request->rollback, json_object_get(plan, "repositories"));
+    add_releases(request, releases_of(plan));
+    code = confirm_revision(args, request, plan);
     return code != CLI_OK ? code : roll_back(request, plan);
 }
 

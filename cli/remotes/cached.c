@@ -337,8 +337,7 @@ static int run_freeze(const struct cli_args *args)
 static const struct cli_option tags_options[] = {CLI_OPTION("--deleted-upstream", given.lists_gone),
                                                  CLI_OPTION("--refused", given.lists_refused),
                                                  {}};
-static const struct cli_option block_options[] = {CLI_OPTION("--reason", given.reason), {}};
-static const struct cli_option freeze_options[] = {CLI_OPTION("--reason", given.reason), {}};
+static const struct cli_option reason_options[] = {CLI_OPTION("--reason", given.reason), {}};
 
 const struct cli_command cli_cached_commands[] = {
     {"remote test", "test a pull from the upstream registry",
@@ -381,7 +380,7 @@ const struct cli_command cli_cached_commands[] = {
      "\n"
      "Example:\n"
      "  caisson remote block hub/library/nginx:1.27 --reason 'has a backdoor'\n",
-     CLI_ACTION(run_block, ONE_IMAGE, block_options, .changes = true)},
+     CLI_ACTION(run_block, ONE_IMAGE, reason_options, .changes = true)},
     {"remote unblock", "let a remote serve a blocked digest again",
      "Usage: caisson remote unblock NAME DIGEST\n"
      "\n"
@@ -398,7 +397,7 @@ const struct cli_command cli_cached_commands[] = {
      "Cached tags keep their images, even if the upstream registry moves them.\n"
      "\n"
      "Example:\n  caisson remote freeze hub --reason 'attack on the official images'\n",
-     CLI_ACTION(run_freeze, ONE_REMOTE, freeze_options, .changes = true)},
+     CLI_ACTION(run_freeze, ONE_REMOTE, reason_options, .changes = true)},
     {"remote unfreeze", "let a remote's tags follow the upstream again",
      "Usage: caisson remote unfreeze NAME\n\nExample:\n  caisson remote unfreeze hub\n",
      CLI_ACTION(run_unfreeze, ONE_REMOTE, .changes = true)},

@@ -1,6 +1,5 @@
 #include "cli/remotes/remote.h"
 
-#include "base/json.h"
 #include "cli/answers.h"
 #include "cli/cli.h"
 #include "cli/client.h"

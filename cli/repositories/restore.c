@@ -247,7 +247,7 @@ static int restore_item(const struct cli_client *client, const char *repository,
 }
 
 /* Restore the items of a batch, and append to done those that are. If the server refuses the batch,
- * or is too old for one, each item gets its own chance and its own message. */
+ * each item gets its own chance and its own message. */
 static int restore_batch(const struct cli_client *client, const char *repository,
                          const json_t *batch, json_t *done)
 {

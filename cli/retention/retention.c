@@ -108,8 +108,8 @@ static void print_totals(const json_t *body, const char *label)
              json_is_true(json_object_get(body, "is_complete")) ? "" : " at least");
 }
 
-/* List all tags of a preview. name: of its draft; NULL: it has none. */
-static int list_removals(const struct cli_client *client, struct cli_call call, const char *name)
+/* List all tags of a preview. */
+static int list_removals(const struct cli_client *client, struct cli_call call)
 {
     json_t *first = NULL;
     int code;
@@ -122,10 +122,6 @@ static int list_removals(const struct cli_client *client, struct cli_call call, 
     code = cli_fetch(client, &call, NULL);
     if (code == CLI_OK) {
         print_totals(first, "Would remove:");
-    }
-    if (code == CLI_OK && name != NULL && !cli_is_quiet()) {
-        cli_line("%" PRId64 " of them by %s. Nothing was changed",
-                 json_member_int(first, "removes", 0), name);
     }
     json_decref(first);
     return code;
@@ -343,7 +339,7 @@ static int run_run(const struct cli_args *args)
     int code;
 
     if (args->is_dry_run) {
-        return list_removals(args->client, preview, NULL);
+        return list_removals(args->client, preview);
     }
     call.most = ROWS_MAX;
     code = cli_send(args->client, &call, &reply);

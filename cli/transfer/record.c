@@ -40,12 +40,8 @@ static bool send_names(const struct cli_client *client, const char *kind, const 
                                   .body = json_pack("{s:s, s:o, s:o}", "kind", kind, "source",
                                                     source_json(source), "repositories",
                                                     names_taken)};
-    struct cli_reply reply;
-    bool is_done = cli_request(client, &call, &reply) == CLI_OK &&
-                   cli_reply_check(&reply) == CLI_OK;
 
-    cli_reply_release(&reply);
-    return is_done;
+    return cli_fetch(client, &call, NULL) == CLI_OK;
 }
 
 void record_transfer(const struct cli_client *client, const char *kind, const char *source,

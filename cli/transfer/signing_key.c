@@ -12,7 +12,6 @@
 #include "cli/config/edit.h"
 #include "cli/config/setting.h"
 #include "cli/options.h"
-#include "cli/output.h"
 #include "cli/report.h"
 #include "cli/table.h"
 #include "cli/transfer/layout.h"

@@ -265,9 +265,8 @@ enum error environment_lock(struct api_call *call)
     enum error error = read_query(call, &lock);
 
     error = error != OK ? error : query_stage(call, &pipeline, &lock.part.stage);
-    if (error == OK && query_instant(call, pipeline, lock.part.stage, &lock.part.instant) != OK) {
-        error = ERROR_INVALID; /* Also for an unknown revision. */
-    }
+    error = error != OK ? error
+                        : query_instant(call, pipeline, lock.part.stage, &lock.part.instant);
     /* Clients name the index of their last answer, and the present is much cheaper to read. */
     lock.part.instant.is_now |= lock.part.instant.time_ms == 0 &&
                                 lock.part.instant.index >= catalog_txn_index(call->txn);

@@ -91,7 +91,7 @@ def test_the_manual_page_has_every_command_and_reads_well(run):
     (["--config", "x", "serve"], "come after the command"),
     (["--url", "http://127.0.0.1:1", "webhook", "create", "x"], "has its own --url"),
     (["users", "ls", "-f"], "'user list' has no option -f"),
-    (["login", "--password=secret"], "has no option --password; use"),
+    (["login", "--password=secret"], "has no option --password; did you mean --password-file?"),
     (["serve", "-o", "json"], "has no option -o"),
     (["cluster"], "  cluster init   "),
     (["serve", "--nonsense"], "has no option --nonsense"),

@@ -101,7 +101,8 @@ def test_a_token_from_before_the_upgrade_keeps_its_meaning(fresh_cluster, run, t
 def test_a_token_is_no_argument_and_a_terminal_hides_it(single, run, tmp_path):
     token, words = create(single), join_words(single, tmp_path / "new", "new")
     refused = run(*words, "--token", token)
-    assert refused.returncode == 64 and "has no option --token" in refused.stderr and token not in refused.stderr
+    assert refused.returncode == 64 and token not in refused.stderr
+    assert "has no option --token; did you mean --token-file?" in refused.stderr
     assert "a join token is required" in run(*words, input="").stderr
     with Terminal(*words) as terminal:
         terminal.expect("Join token: ")

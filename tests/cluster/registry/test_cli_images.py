@@ -1,4 +1,5 @@
 """`caisson repository`, `tag`, `image`, `search`, `alias`, `upload` and `lease`."""
+import hashlib
 import itertools
 import json
 import re
@@ -137,6 +138,17 @@ def test_a_tag_is_deleted_alone_and_returns(team, cluster):
     assert team.tags() == before
     team.run("tag", "expire", f"{team.web}:2.0", "--for", "2w")
     assert team.run("tag", "list", team.web, "--expiring", "-q") == f"{team.web}:2.0\n"
+
+
+def test_an_image_that_never_had_a_tag_is_listed_before_and_after_its_deletion(team, cluster):
+    manifest = json.dumps({**json.loads(cluster.image(team.name)[2]), "annotations": {"tagged": "never"}}).encode()
+    digest = "sha256:" + hashlib.sha256(manifest).hexdigest()
+    caisson.expect(cluster.put_manifest(1, team.web, digest, manifest), 201)
+    assert team.run("image", "list", team.web, "--untagged", "-q") == f"{digest}\n"
+    team.run("image", "delete", f"{team.web}@{digest}")
+    [deleted] = team.json("tag", "list", team.web, "--deleted")["deleted"]
+    assert (deleted["tag"], deleted["digest"], deleted["can_return"]) == (None, digest, True)
+    assert digest[7:19] in team.run("tag", "list", team.web, "--deleted")
 
 
 def test_an_image_is_deleted_with_the_tags_that_were_shown(team, cluster):

@@ -80,8 +80,8 @@ def test_what_was_cut_is_said_and_the_rest_works(nodes, tmp_path):
     assert "have been removed from the history" in says("tag", "history", "prod/web:stable")
     assert "revisions 1 to 3, removed from the history" in says("stage", "report", *prod, "--since", "60d", code=2)
     assert "complete, 0 releases" in says("stage", "report", *prod, "--since", "30d")
-    for view, code in (("show", 1), ("lockfile", 64)):
-        assert "was removed from the history" in says("stage", view, *prod, "--revision", "2", code=code)
+    for view in ("show", "lockfile"):
+        assert "was removed from the history" in says("stage", view, *prod, "--revision", "2", code=1)
         assert "no longer known" in says("stage", view, *prod, "--revision", "4", code=1)
     assert releases[4][0] in says("stage", "lockfile", *prod, "--revision", "5")
     assert says("promotion", "receipt", releases[4][1]) == receipt

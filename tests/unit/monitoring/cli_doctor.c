@@ -62,11 +62,9 @@ static void test_cluster__the_cause_comes_first(void **)
                         "\"total_bytes\": 1000000}",
                         ""),
                 "n1 is nearly full");
-    check_worst(CLUSTER(MEMBER("n1", ""), ", \"node\": {\"kept_free_bytes\": 600000}"),
+    check_worst(CLUSTER(MEMBER("n1", ", \"kept_free_bytes\": 600000"), ""),
                 "n1 is full: it rejects uploads");
-    check_worst(CLUSTER("{\"name\": \"n1\", \"reachable\": true}",
-                        ", \"node\": {\"kept_free_bytes\": 600000}"),
-                NULL);
+    check_worst(CLUSTER("{\"name\": \"n1\", \"reachable\": true}", ""), NULL);
     check_worst(
         CLUSTER(MEMBER("n1", ""), ", \"warnings\": [\"the certificate of n1 has expired\"]"),
         "of n1 has expired");
