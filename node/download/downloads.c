@@ -12,7 +12,6 @@
 #include "base/digest.h"
 #include "base/error.h"
 #include "base/list.h"
-#include "base/log.h"
 #include "base/mailbox.h"
 #include "base/memory.h"
 #include "node/content/pace.h"

@@ -36,7 +36,6 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/kept_evidence.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/level.h"
 #include "store/catalog/scans/scan_commands.h"
 #include "store/catalog/scans/scanners.h"
 #include "store/catalog/scans/scans.h"
@@ -181,17 +180,6 @@ static void propose_result(struct verify *verify, const struct buffer *command)
     task_over(verify);
 }
 
-static unsigned level_of(struct catalog *catalog)
-{
-    struct catalog_txn txn;
-    unsigned level;
-
-    catalog_read(catalog, &txn);
-    level = catalog_level(&txn);
-    catalog_read_end(&txn);
-    return level;
-}
-
 static void propose(struct verify *verify)
 {
     const struct evidence_task *task = task_of(verify);
@@ -200,7 +188,6 @@ static void propose(struct verify *verify)
                                     .subject = task->subject,
                                     .evidence = task->evidence,
                                     .found = &verify->found,
-                                    .level = level_of(verify->worker->catalog),
                                     .former = &verify->former};
     struct buffer command;
     struct command_id id;

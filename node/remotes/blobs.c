@@ -29,7 +29,6 @@
 #include "node/core/worker.h"
 #include "node/download/fetch_owner.h"
 #include "node/download/follow.h"
-#include "node/http/caller.h"
 #include "node/http/exchange.h"
 #include "node/http/handler/pull_rule.h"
 #include "node/http/response.h"

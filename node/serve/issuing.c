@@ -2,7 +2,6 @@
 
 #include "base/address.h"
 #include "base/assert.h"
-#include "base/clock.h"
 #include "base/log.h"
 #include "base/tls/tls.h"
 #include "base/tls/tls_clock.h"

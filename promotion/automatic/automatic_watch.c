@@ -25,7 +25,6 @@
 #include "store/catalog/content/repository_record.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/name.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/table.h"
 
 #include <jansson.h>
@@ -270,8 +269,7 @@ static uint64_t rest_end(const struct search *search, struct bytes tag, uint64_t
         return start_ms +
                (pipeline_tag_is_version(search->txn, pipeline, tag) ? VERSION_REST_MS : REST_MS);
     }
-    return !replays_below(search->txn, LEVEL_9) &&
-                   catalog_tag_interval(search->txn, search->repository, tag, &interval) == OK &&
+    return catalog_tag_interval(search->txn, search->repository, tag, &interval) == OK &&
                    is_pushed_index(search, &interval)
                ? start_ms + REST_MS
                : 0;
@@ -346,7 +344,7 @@ static void add_tag(const struct search *search, struct bytes tag, uint64_t time
         return;
     }
     found->due_ms = rest_end(search, tag, time_ms);
-    if (found->due_ms != 0 && !replays_below(search->txn, LEVEL_9)) {
+    if (found->due_ms != 0) {
         add_later_tags(search, tag, time_ms);
     }
 }

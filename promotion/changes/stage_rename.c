@@ -278,11 +278,8 @@ static void warn_of_end(const struct succession *succession, size_t i, json_t *w
             warnings,
             json_sprintf(
                 "no stage of pipeline %s takes over the revisions of stage %s, so they can "
-                "no longer be listed, reported or rolled back to: export its report first%s",
-                succession->after->name, stage->name,
-                replays_below(succession->txn, LEVEL_9)
-                    ? ", or upgrade all nodes before you rename a stage"
-                    : ""));
+                "no longer be listed, reported or rolled back to: export its report first",
+                succession->after->name, stage->name));
     }
     HOLD_FOR_EACH (hold, succession->txn,
                    stamp_time(succession->txn, catalog_last_stamp(succession->txn))) {

@@ -72,11 +72,6 @@ static struct evidence_facts select_facts(const struct evidence_facts *found,
     return out;
 }
 
-static bool is_no_failure(const struct evidence_fact *fact)
-{
-    return !evidence_fact_is_failure(fact);
-}
-
 /* If the details of all facts need more than this room, drop what only some gates read, starting
  * with the oldest fact. texts: a buffer for each fact, which holds its new details. */
 static void shorten_facts(struct evidence_facts *found, size_t room, struct buffer *texts)
@@ -99,10 +94,8 @@ static void shorten_facts(struct evidence_facts *found, size_t room, struct buff
 
 /* Pack the last facts in full while there is room for their details, since tools add new reports at
  * the end, and the others without their details; a gate that needs those does not pass. */
-static void pack_facts(struct buffer *out, struct evidence_facts *found, unsigned level,
-                       size_t *room)
+static void pack_facts(struct buffer *out, struct evidence_facts *found, size_t *room)
 {
-    size_t max = level >= EVIDENCE_PACKAGES_LEVEL ? EVIDENCE_PACKAGES_MAX : EVIDENCE_DETAILS_MAX;
     size_t first = found->n_facts, i;
     struct buffer *texts = memory_zero_array(found->n_facts + 1, sizeof *texts);
 
@@ -116,7 +109,8 @@ static void pack_facts(struct buffer *out, struct evidence_facts *found, unsigne
         struct buffer summary;
 
         buffer_init(&summary, FACT_RESERVED);
-        if ((i < first && fact.details.size > SUMMARY_MAX) || fact.details.size > max) {
+        if ((i < first && fact.details.size > SUMMARY_MAX) ||
+            fact.details.size > EVIDENCE_PACKAGES_MAX) {
             summarize(fact.details, &summary);
             fact.details = buffer_status(&summary) == OK && summary.size <= SUMMARY_MAX
                                ? buffer_view(&summary)
@@ -133,16 +127,13 @@ void command_evidence_record(struct buffer *out, const struct command_id *id, st
                              const struct finding_record *record)
 {
     const struct evidence_facts *found = record->found;
-    /* Earlier versions would take the fact of a failed summary for one that passed. */
-    struct evidence_facts kept =
-        select_facts(found, record->level >= LEVEL_8 ? NULL : is_no_failure);
+    struct evidence_facts kept = select_facts(found, NULL);
     struct evidence_facts former = select_facts(record->former, evidence_fact_is_signed_result);
     /* Reserve room for every fact without its details. */
     size_t needed = (kept.n_facts + former.n_facts) * FACT_RESERVED;
     size_t room = needed < FINDING_SIZE_MAX ? FINDING_SIZE_MAX - needed : 0;
-    size_t n = found->n_refused + (found->n_facts - kept.n_facts), i;
+    size_t n = found->n_refused < FINDING_REFUSALS_MAX ? found->n_refused : FINDING_REFUSALS_MAX;
 
-    n = n < FINDING_REFUSALS_MAX ? n : FINDING_REFUSALS_MAX;
     command_begin(out, COMMAND_EVIDENCE_RECORD, id, actor);
     pack_array(out, former.n_facts > 0 ? 8 : 7);
     pack_string(out, record->pipeline);
@@ -150,22 +141,20 @@ void command_evidence_record(struct buffer *out, const struct command_id *id, st
     pack_digest(out, &record->subject);
     pack_digest(out, &record->evidence);
     pack_uint(out, EVIDENCE_VERIFIER_REVISION);
-    pack_facts(out, &kept, record->level, &room);
+    pack_facts(out, &kept, &room);
     pack_array(out, n);
-    for (i = 0; i < n; i++) {
-        bool is_failure = i >= found->n_refused;
-        bool has_claim = !is_failure && record->level >= LEVEL_11 &&
-                         found->refused[i].claim.is_known;
+    for (size_t i = 0; i < n; i++) {
+        bool has_claim = found->refused[i].claim.is_known;
 
         pack_array(out, has_claim ? 3 : 2);
-        pack_text(out, is_failure ? EVIDENCE_FAILED_CODE : found->refused[i].refusal.code);
-        pack_text(out, is_failure ? EVIDENCE_FAILED_TEXT : found->refused[i].refusal.why.text);
+        pack_text(out, found->refused[i].refusal.code);
+        pack_text(out, found->refused[i].refusal.why.text);
         if (has_claim) {
             pack_text(out, found->refused[i].claim.type);
         }
     }
     if (former.n_facts > 0) {
-        pack_facts(out, &former, record->level, &room);
+        pack_facts(out, &former, &room);
     }
     free(former.facts);
     free(kept.facts);
@@ -189,8 +178,7 @@ void command_subcharts_record(struct buffer *out, const struct command_id *id, s
                                                      .trust = trust,
                                                      .subject = *chart,
                                                      .evidence = *chart,
-                                                     .found = &found,
-                                                     .level = LEVEL_9});
+                                                     .found = &found});
 }
 
 unsigned evidence_record_level(void)

@@ -15,9 +15,8 @@ struct finding_record {
     struct bytes pipeline;
     struct digest trust, subject, evidence;
     const struct evidence_facts *found;
-    unsigned level; /* The cluster's feature level; 0: the first. */
     /* What its refused layers said when they were pushed (promotion/evaluation/keys_at_push.h).
-     * This needs LEVEL_9, and may be NULL. */
+     * It may be NULL. */
     const struct evidence_facts *former;
 };
 

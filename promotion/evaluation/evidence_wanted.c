@@ -20,7 +20,6 @@
 #include "promotion/record/promotion.h"
 #include "promotion/record/subcharts.h"
 #include "store/catalog/content/manifests.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/scans/scans.h"
 #include "store/catalog/table.h"
 
@@ -100,12 +99,12 @@ static void visit_chart(void *data, const struct image_manifest *manifest)
 }
 
 /* The outcome of a gate "any" does not show the types of its parts. */
-static bool may_judge_charts(struct catalog_txn *txn, const struct evaluation *evaluation)
+static bool may_judge_charts(const struct evaluation *evaluation)
 {
     for (size_t i = 0; i < evaluation->n_gates; i++) {
         if (strcmp(evaluation->gates[i].type, gate_kind_chart_images.name) == 0 ||
             strcmp(evaluation->gates[i].type, gate_kind_any.name) == 0) {
-            return !replays_below(txn, LEVEL_9);
+            return true;
         }
     }
     return false;
@@ -168,7 +167,7 @@ static void find(struct catalog_txn *txn, const struct promotion *promotion,
 {
     bool has_scans = evaluation->asks_for_evidence && table_count(txn, TABLE_SCANS) > 0;
     bool takes_attached = takes_all && evaluation->asks_for_evidence;
-    bool takes_charts = takes_all && may_judge_charts(txn, evaluation);
+    bool takes_charts = takes_all && may_judge_charts(evaluation);
     size_t i;
 
     *out = (struct evidence_wanted){};

@@ -333,9 +333,6 @@ bool history_check_foresee(struct catalog_txn *txn, const struct stage *stage,
 {
     struct history_finding finding = {.item = item};
 
-    if (replays_below(txn, LEVEL_10)) {
-        return false;
-    }
     precedent_find(txn, stage, item, &finding.precedent);
     if (finding.precedent.kind == PRECEDENT_NONE) {
         return false;

@@ -9,7 +9,6 @@
 #include "store/catalog/content/holders.h"
 #include "store/catalog/content/kept_evidence.h"
 #include "store/catalog/content/result_scope.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 
 /* The pipeline may have had another name when the evidence was pushed. */
@@ -35,7 +34,7 @@ struct pipeline *keys_at_push(struct catalog_txn *txn, const char *pipeline,
     struct policy_record record;
     struct blob_record blob;
 
-    if (replays_below(txn, LEVEL_9) || catalog_blob(txn, layer, &blob) != OK ||
+    if (catalog_blob(txn, layer, &blob) != OK ||
         find_document(txn, bytes_of_string(pipeline), task, blob.created_ms, &record) != OK ||
         policy_parse(&record, &then, NULL) != OK) {
         return NULL;

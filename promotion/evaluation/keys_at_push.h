@@ -15,8 +15,7 @@ struct evidence_task;
 struct pipeline;
 
 /* The pipeline as it was when this layer of the task's evidence was first pushed, and that time of
- * day. Call pipeline_release() on the result. NULL: it had no keys, or the cluster is below
- * LEVEL_9. */
+ * day. Call pipeline_release() on the result. NULL: it had no keys. */
 struct pipeline *keys_at_push(struct catalog_txn *txn, const char *pipeline,
                               const struct evidence_task *task, const struct digest *layer,
                               uint64_t *time_ms);

@@ -226,8 +226,7 @@ json_t *storage_kept_findings(struct catalog_txn *txn, const struct promotion *p
     json_t *entries = NULL, *found;
     struct reason why;
 
-    if (!replays_below(txn, LEVEL_8) &&
-        policy_load(txn, promotion->pipeline, &pipeline, &why) == OK) {
+    if (policy_load(txn, promotion->pipeline, &pipeline, &why) == OK) {
         const struct stage *stage = pipeline_stage(pipeline, promotion->to);
 
         entries = stage != NULL ? scan_evidence_of(txn, stage, promotion, now_ms) : NULL;

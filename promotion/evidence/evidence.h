@@ -50,9 +50,6 @@ constexpr size_t EVIDENCE_FACT_MAX = EVIDENCE_PACKAGES_MAX + 8 * 1024; /* One, p
  * annotations that a gate wants. */
 constexpr unsigned EVIDENCE_PATTERNS_LEVEL = 3;
 
-/* The feature level from which the details of an SBOM may be longer than others. */
-constexpr unsigned EVIDENCE_PACKAGES_LEVEL = 3;
-
 enum evidence_format {
     EVIDENCE_COSIGN = 1,     /* Simple signing in a layer. */
     EVIDENCE_DSSE,           /* An in-toto statement in a layer, as cosign attest stores it. */

@@ -7,7 +7,6 @@
 #include "store/catalog/command.h"
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/name.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/stamps.h"
 #include "store/catalog/table.h"
 
@@ -110,13 +109,12 @@ static void id_make(const struct comparison *comparison, struct hold_change *cha
     memcpy(change->id + MEANING_SIZE, comparison->history, strlen(comparison->history));
 }
 
-/* A take-over, a recovery and a restore give a cluster another id. Older members here would lift
- * the holds whose ids they cannot compute. */
+/* A take-over, a recovery and a restore give a cluster another id. */
 static void note_history(struct comparison *comparison, struct bytes cluster)
 {
     struct digest hash;
 
-    if (cluster.size == 0 || replays_below(comparison->txn, LEVEL_9)) {
+    if (cluster.size == 0) {
         return;
     }
     digest_of(DIGEST_SHA256, cluster, &hash);

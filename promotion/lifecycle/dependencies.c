@@ -6,7 +6,6 @@
 #include "promotion/record/closure.h"
 #include "promotion/record/promotion.h"
 #include "store/catalog/changes.h"
-#include "store/catalog/keys.h"
 #include "store/catalog/table.h"
 
 #include <stdlib.h>

@@ -2,7 +2,6 @@
 
 #include "base/assert.h"
 #include "base/json.h"
-#include "base/memory.h"
 #include "promotion/plans/candidate.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/policy/stage_tags.h"

@@ -1,6 +1,5 @@
 #include "promotion/plans/plan_channel.h"
 
-#include "base/memory.h"
 #include "promotion/plans/plan.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/item_tags.h"

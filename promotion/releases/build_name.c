@@ -1,6 +1,5 @@
 #include "promotion/releases/build_name.h"
 
-#include "base/memory.h"
 #include "base/text/commit_id.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/record/item_tags.h"

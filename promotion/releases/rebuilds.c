@@ -1,10 +1,8 @@
 #include "promotion/releases/rebuilds.h"
 
-#include "base/memory.h"
 #include "base/text/commit_id.h"
 #include "promotion/policy/pipeline.h"
 #include "store/catalog/content/leases.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/untagged_lifetime.h"
 
 #include <stdio.h>
@@ -16,7 +14,7 @@ struct bytes rebuilds_find_current(const struct releases *now, struct bytes tag)
     const struct release *release;
     int order;
 
-    if (replays_below(now->txn, LEVEL_11) || tag.size == 0) {
+    if (tag.size == 0) {
         return BYTES_NONE;
     }
     name.tag = tag;

@@ -4,8 +4,8 @@
 #include "promotion/releases/build_name.h"
 
 /* A job that runs again may release another digest under the name of a current release. That is the
- * same release to its team, so it neither fixes it nor keeps it from being rolled back. These
- * functions find nothing below LEVEL_11. */
+ * same release to its team, so it neither fixes it nor keeps it from being rolled back. The
+ * search for a rollback finds nothing below LEVEL_11. */
 
 /* Takes a version or a commit ID, in any spelling. If a current release has that name, this returns
  * the tag that gave it the name, which is borrowed from the transaction. Otherwise it is empty. */

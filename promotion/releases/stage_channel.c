@@ -1,6 +1,5 @@
 #include "promotion/releases/stage_channel.h"
 
-#include "base/memory.h"
 #include "base/text/version.h"
 #include "promotion/policy/pipeline.h"
 #include "promotion/releases/build_name.h"

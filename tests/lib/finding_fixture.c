@@ -46,14 +46,14 @@ struct buffer evidence_command(struct catalog_fixture *fixture, const struct dig
                                  .trust_revision = finding_trust_number(trust),
                                  .verifier_revision = EVIDENCE_VERIFIER_REVISION,
                                  .details = text_of(found->details)};
-    struct evidence_refused refused = {*evidence, {"SIGNATURE_UNTRUSTED"}};
+    struct evidence_refused refused = {*evidence,
+                                       {found->code != NULL ? found->code : "SIGNATURE_UNTRUSTED"}};
     struct evidence_facts facts = {.facts = &fact,
                                    .n_facts = found->signer != NULL || found->is_unsigned,
                                    .refused = &refused,
                                    .n_refused = found->signer == NULL && !found->is_unsigned};
     const char *pipeline = found->pipeline != NULL ? found->pipeline : "shop";
-    struct finding_record record = {text_of(pipeline), *trust, *subject,
-                                    *evidence,         &facts, found->level};
+    struct finding_record record = {text_of(pipeline), *trust, *subject, *evidence, &facts};
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 

@@ -42,9 +42,9 @@ struct found {
     uint64_t valid_until_ms;
     const char *statement; /* The signed statement; NULL: none. */
     bool is_unsigned;      /* The fact has no signer. */
-    unsigned level;        /* The feature level that the verifier saw; 0: the first. */
     const char *pipeline;  /* The one whose keys verified it; NULL: shop. */
     bool claims_type;      /* Without a trusted signer: the refusal has the predicate type. */
+    const char *code;      /* The refusal's code; NULL: SIGNATURE_UNTRUSTED. */
     const char *refusal;   /* Its text; NULL: nobody knows the key. */
 };
 

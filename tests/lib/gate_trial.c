@@ -186,8 +186,7 @@ static void attach_evidence(struct catalog_fixture *fixture, const struct trial_
 {
     const struct found found = {.signer = evidence->signer,
                                 .predicate_type = evidence->predicate_type,
-                                .details = evidence->details,
-                                .level = catalog_own_level(fixture->catalog)};
+                                .details = evidence->details};
     struct digest trust = evidence_trust(fixture), attached;
     char name[32];
 

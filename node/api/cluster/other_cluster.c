@@ -4,7 +4,6 @@
 #include "base/bytes.h"
 #include "base/clock.h"
 #include "base/log.h"
-#include "base/memory.h"
 #include "node/cluster/data_state.h"
 #include "node/core/config.h"
 #include "node/core/control/periodic.h"

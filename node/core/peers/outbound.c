@@ -511,19 +511,6 @@ void outbound_send(struct outbound *outbound, struct outbound_request *request,
     outbound_way_start(&request->way, &outbound->curl);
 }
 
-void outbound_post(struct outbound *outbound, struct outbound_request *request, const char *url,
-                   const char *const *headers, struct bytes body, uint64_t timeout_ms,
-                   outbound_cb cb)
-{
-    const struct outbound_message message = {.url = url,
-                                             .headers = headers,
-                                             .body = &body,
-                                             .answer_max = OUTBOUND_ANSWER_MAX,
-                                             .timeout_ms = timeout_ms};
-
-    outbound_send(outbound, request, &message, cb);
-}
-
 /* --- life ------------------------------------------------------------------------------------- */
 
 struct outbound *outbound_open(uv_loop_t *loop, const struct outbound_rules *rules)

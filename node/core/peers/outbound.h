@@ -138,10 +138,6 @@ struct outbound_message {
 
 void outbound_send(struct outbound *outbound, struct outbound_request *request,
                    const struct outbound_message *message, outbound_cb cb);
-/* POST. A response may have at most OUTBOUND_ANSWER_MAX bytes. */
-void outbound_post(struct outbound *outbound, struct outbound_request *request, const char *url,
-                   const char *const *headers, struct bytes body, uint64_t timeout_ms,
-                   outbound_cb cb);
 /* During the callback: the value of a header that the message wanted, as a string. Returns false if
  * the response has none, or a longer one. */
 bool outbound_header(const struct outbound_request *request, const char *name, char *out,

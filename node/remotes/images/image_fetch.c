@@ -33,7 +33,6 @@
 #include "store/catalog/content/manifests.h"
 #include "store/catalog/content/tags.h"
 #include "store/catalog/remotes/remote_settings.h"
-#include "store/catalog/remotes/remotes.h"
 #include "store/catalog/table.h"
 
 #include <stdio.h>

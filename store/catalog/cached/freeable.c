@@ -5,7 +5,6 @@
 #include "base/digest_set.h"
 #include "base/error.h"
 #include "store/catalog/cached/evictions.h"
-#include "store/catalog/catalog_read.h"
 #include "store/catalog/catalog_state.h"
 #include "store/catalog/command.h"
 #include "store/catalog/content/content.h"

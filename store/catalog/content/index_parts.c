@@ -206,7 +206,7 @@ bool tag_is_being_pushed(struct catalog_txn *txn, struct bytes repository, struc
 {
     struct tag_record record;
 
-    return !replays_below(txn, LEVEL_8) && tag_may_await_index(txn, repository, tag) &&
+    return tag_may_await_index(txn, repository, tag) &&
            catalog_tag(txn, repository, tag, &record) == OK && bytes_equal(record.actor, actor) &&
            stamp_age(txn, record.time_ms, now_ms) <= PART_MS;
 }

@@ -37,7 +37,7 @@ bool tag_names_part(struct catalog_txn *txn, struct bytes repository, struct byt
 bool index_lists(struct catalog_txn *txn, struct bytes repository, const struct digest *index,
                  const struct digest *part);
 
-/* Did actor set the tag a few seconds ago to what may be a part? Never below LEVEL_8. */
+/* Did actor set the tag a few seconds ago to what may be a part? */
 bool tag_is_being_pushed(struct catalog_txn *txn, struct bytes repository, struct bytes tag,
                          struct bytes actor, uint64_t now_ms);
 

@@ -9,7 +9,6 @@
 #include "base/error.h"
 #include "base/pack.h"
 #include "store/catalog/catalog_read.h"
-#include "store/catalog/keys.h"
 #include "store/catalog/level.h"
 #include "store/catalog/name.h"
 #include "store/catalog/remotes/known_settings.h"

@@ -50,7 +50,7 @@ static struct gate_outcome decide(const struct row *row, unsigned level, bool is
         if (row->pieces[i].place == NOWHERE) {
             continue;
         }
-        found.level = level;
+        found.claims_type &= level >= LEVEL_11;
         *first =
             query_attach(fixture, is_reversed ? 3 - i : i, &places[row->pieces[i].place], found);
     }

@@ -51,8 +51,7 @@ static struct found found_of(const struct piece *piece)
                           .predicate_type = piece->type,
                           .details = piece->details,
                           .statement = piece->statement,
-                          .is_unsigned = is_unsigned,
-                          .level = LEVEL_9};
+                          .is_unsigned = is_unsigned};
 }
 
 static void record_refusal(struct catalog_fixture *fixture, const struct digest *image,

@@ -167,7 +167,7 @@ static void test_vsa__asks_for_levels(void **state)
 static struct digest summarize(struct catalog_fixture *fixture, const struct digest *image,
                                const char *signer, const char *details)
 {
-    const struct found found = {signer, EVIDENCE_VSA, details, .level = LEVEL_8};
+    const struct found found = {signer, EVIDENCE_VSA, details};
 
     return evidence_attach(fixture, details, image, &found);
 }
@@ -199,12 +199,14 @@ static void test_vsa__a_failure_passes_no_gate_and_is_read_again_after_an_upgrad
 {
     struct catalog_fixture *fixture = *state;
     struct digest image = push(fixture, GATE("vsa", ",\"onMissing\":\"pass\""));
-    struct found found = {"ci", EVIDENCE_VSA, FAILED("10", "v"), .level = LEVEL_8 - 1};
-    struct digest failure = evidence_attach(fixture, "failure", &image, &found);
+    struct found found = {"ci", EVIDENCE_VSA, FAILED("10", "v")};
+    /* Below level 8, the failure was recorded as a refusal. */
+    struct digest failure =
+        evidence_attach(fixture, "failure", &image,
+                        &(struct found){NULL, EVIDENCE_VSA, "", .code = EVIDENCE_FAILED_CODE});
     struct digest trust = evidence_trust(fixture);
 
     ASSERT_GATE(fixture, GATE_PENDING, "EVIDENCE_UNVERIFIED");
-    found.level = LEVEL_8;
     assert_int_equal(evidence_record(fixture, &image, &failure, &trust, &found), OK);
     ASSERT_GATE(fixture, GATE_FAIL, "VSA_MISSING");
     guard(fixture, GATE("attestation", ",\"predicateType\":\"" EVIDENCE_VSA "\""));

@@ -248,10 +248,9 @@ static void test_keys__of_a_push_are_found_after_the_pipeline_is_renamed(void **
 
 /* Record what a node found in one attachment of an image, and fill in what all its facts share. A
  * fact keeps its subject if it has one. */
-static enum error record(struct catalog_fixture *fixture, struct evidence_facts *found,
-                         unsigned level)
+static enum error record(struct catalog_fixture *fixture, struct evidence_facts *found)
 {
-    struct finding_record finding = {.pipeline = text_of("shop"), .found = found, .level = level};
+    struct finding_record finding = {.pipeline = text_of("shop"), .found = found};
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 
@@ -293,7 +292,7 @@ static void test_record__keeps_each_fact_and_each_refusal(void **state)
     struct findings findings;
     struct catalog_txn txn;
 
-    assert_int_equal(record(*state, &found, LEVEL_10), OK);
+    assert_int_equal(record(*state, &found), OK);
     load(*state, &txn, &findings);
     assert_int_equal(findings.n_facts, 2);
     assert_int_equal(findings.n_refusals, 2);
@@ -314,31 +313,10 @@ static void test_record__is_refused_if_any_fact_is_about_another_image(void **st
 
         facts[1 - wrong].subject = digest_of_text("web");
         facts[wrong].subject = digest_of_text("another image");
-        assert_int_equal(record(*state, &found, LEVEL_10), ERROR_INVALID);
+        assert_int_equal(record(*state, &found), ERROR_INVALID);
         facts[wrong].subject = digest_of_text("web");
-        assert_int_equal(record(*state, &found, LEVEL_10), OK);
+        assert_int_equal(record(*state, &found), OK);
     }
-}
-
-static void test_record__has_no_details_that_an_earlier_level_cannot_read(void **state)
-{
-    static char details[EVIDENCE_DETAILS_MAX + 2];
-    struct evidence_fact facts[2] = {{.predicate_type = text_of("at the limit")},
-                                     {.predicate_type = text_of("past it")}};
-    struct evidence_facts found = {.facts = facts, .n_facts = 2};
-    struct findings findings;
-    struct catalog_txn txn;
-
-    snprintf(details, sizeof details, "%-*s", (int)sizeof details - 1, "{}");
-    facts[0].details = bytes_of(details, EVIDENCE_DETAILS_MAX);
-    facts[1].details = text_of(details);
-    assert_int_equal(record(*state, &found, EVIDENCE_PACKAGES_LEVEL - 1), OK);
-    load(*state, &txn, &findings);
-    assert_int_equal(findings.n_facts, 2);
-    assert_true(bytes_equal(findings.facts[0].details, facts[0].details));
-    assert_true(bytes_equal_string(findings.facts[1].details, "{\"truncated\":true}"));
-    findings_release(&findings);
-    catalog_read_end(&txn);
 }
 
 static void test_record__of_a_check_must_be_well_formed(void **state)
@@ -468,7 +446,6 @@ int main(void)
         SHOP_TEST(test_keys__of_a_push_are_found_after_the_pipeline_is_renamed),
         SHOP_TEST(test_record__keeps_each_fact_and_each_refusal),
         SHOP_TEST(test_record__is_refused_if_any_fact_is_about_another_image),
-        SHOP_TEST(test_record__has_no_details_that_an_earlier_level_cannot_read),
         SHOP_TEST(test_record__of_a_check_must_be_well_formed),
         SHOP_TEST(test_regate__has_the_worst_result_of_the_evidence_gates),
     };

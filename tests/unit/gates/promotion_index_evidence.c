@@ -53,7 +53,6 @@ static void look_at_kit(struct catalog_fixture *fixture, const struct images *im
     struct found found = {.predicate_type = is_about_it ? SPDX : "https://other",
                           .details = PACKAGES("AGPL-3.0-only"),
                           .is_unsigned = is_about_it,
-                          .level = LEVEL_11,
                           .claims_type = true};
     struct digest trust = evidence_trust(fixture);
 

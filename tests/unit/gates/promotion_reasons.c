@@ -26,7 +26,7 @@ static struct gate_outcome refuse_signature(struct catalog_fixture *fixture, str
     struct digest image = fixture_image(fixture, "dev/shop/web", "web-1", "1.0");
     struct evidence_refused refused = {.refusal = {.code = "IDENTITY_UNTRUSTED"}};
     struct evidence_facts facts = {.refused = &refused, .n_refused = 1};
-    struct finding_record record = {text_of("shop"), {}, image, {}, &facts, 0};
+    struct finding_record record = {text_of("shop"), {}, image, {}, &facts};
     struct buffer command = fixture_command();
     struct command_id id = fixture_id(fixture);
 

@@ -217,7 +217,6 @@ static void verify(struct world *world, const struct team *team, const struct pi
                                           world->image,
                                           task->evidence,
                                           &facts,
-                                          LEVEL_9,
                                           &former};
 
     while (!digest_equal(&piece->digest, &task->evidence)) {

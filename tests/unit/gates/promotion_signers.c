@@ -56,7 +56,7 @@ static void record_found(struct catalog_fixture *fixture, const struct digest *i
 
     command_evidence_record(
         &command, &id, text_of("caisson"),
-        &(struct finding_record){text_of("shop"), trust, *image, *evidence, found, LEVEL_9});
+        &(struct finding_record){text_of("shop"), trust, *image, *evidence, found});
     assert_int_equal(fixture_apply(fixture, &command), OK);
 }
 

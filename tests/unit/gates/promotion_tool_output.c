@@ -27,11 +27,10 @@ static void add_envelope(struct evidence_fixture *signing, EVP_PKEY *const *keys
 }
 
 /* Record the verified facts as one attachment of the image. */
-static void record(struct catalog_fixture *fixture, struct evidence_facts *facts, unsigned level)
+static void record(struct catalog_fixture *fixture, struct evidence_facts *facts)
 {
     struct digest image = query_push(fixture, (struct query_manifest){"web", .tag = "1.0"});
-    struct finding_record record = {
-        text_of("shop"), evidence_trust(fixture), image, {}, facts, level};
+    struct finding_record record = {text_of("shop"), evidence_trust(fixture), image, {}, facts};
     struct buffer command;
     struct command_id id;
 
@@ -66,7 +65,7 @@ static struct gate_outcome decide(unsigned level, const char *gate, size_t n_sig
     assert_int_equal(fixture_verify(&signing), OK);
     shop_open_at(&catalog, level);
     query_guard(&catalog, gate);
-    record(&catalog, &signing.facts, level);
+    record(&catalog, &signing.facts);
     outcome = query_web(&catalog);
     fixture_release(&catalog);
     evidence_teardown(&signing);

@@ -458,7 +458,6 @@ static void test_history__rules_out_what_the_stage_took_out_or_would_refuse(void
         bool is_forward_only;
         enum forecast newer, backport, replaced, withdrawn;
     } rows[] = {
-        {"an earlier level", LEVEL_9, false, NOTHING_TO_TELL},
         {"an ordinary pipeline", LEVEL_10, false, NOTHING_TO_TELL, WARNING, WARNING, RULED_OUT},
         {"forward_only", LEVEL_10, true, NOTHING_TO_TELL, WARNING, RULED_OUT, RULED_OUT},
     };

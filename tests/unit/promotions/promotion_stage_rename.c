@@ -100,7 +100,7 @@ static void test_stage_rename__revisions_follow_the_repositories(void **)
         unsigned level;
     } rows[] = {
         {NULL, RENAMED, "renamed to eu", 0, 2, 1},
-        {NULL, RENAMED, "upgrade all nodes", 2, 0, 1, LEVEL_8},
+        {NULL, RENAMED, "export its report first", 2, 0, 1, LEVEL_8},
         {NULL, SWAPPED, "renamed to us", 1, 0, 2},
         {RENAMED, FIRST, "renamed to prod", 2, 0, 1},
         {NULL, STAGES(STAGE("eu", "prod/shop/*") STAGE("prod", "new/shop/*")), "of stage us", 0, 2,

@@ -351,22 +351,6 @@ static void test_follow__a_quarantine_passes_through_two_sites_and_no_more(void 
     }
 }
 
-/* Older members cannot tell from which cluster a hold came. */
-static void test_follow__below_level_9_a_new_history_ends_a_quarantine(void **)
-{
-    json_t *answer = listing("one");
-    struct catalog_fixture site;
-
-    site_init(&site);
-    fixture_set_level(&site, LEVEL_8);
-    json_object_set_new(answer, "cluster", json_string("first"));
-    assert_int_equal(follow(&site, answer), OK);
-    assert_true(is_blocked(&site, WEB, "one"));
-    assert_int_equal(follow(&site, json_pack("{s:[], s:s}", "holds", "cluster", "second")), OK);
-    assert_false(is_blocked(&site, WEB, "one"));
-    fixture_end(&site);
-}
-
 static void test_follow__a_pattern_that_does_not_fit_covers_the_whole_remote(void **)
 {
     const size_t longest = NAME_MAX_SIZE - strlen("hub/");
@@ -424,7 +408,6 @@ int main(void)
         cmocka_unit_test(test_follow__room_is_left_for_own_holds),
         cmocka_unit_test(test_follow__platforms_of_an_index_that_is_here_are_not_taken_on_trust),
         cmocka_unit_test(test_follow__a_quarantine_passes_through_two_sites_and_no_more),
-        cmocka_unit_test(test_follow__below_level_9_a_new_history_ends_a_quarantine),
         cmocka_unit_test(test_follow__a_pattern_that_does_not_fit_covers_the_whole_remote),
         cmocka_unit_test(test_follow__each_quarantine_keeps_its_mode_and_freezes_stay_behind),
     };
