@@ -333,7 +333,7 @@ paths:
                 type: object
                 required: [authorities]
                 properties:
-                  rotates_keys: {type: boolean, description: "A new CA also replaces the keys for sessions, tokens and stored secrets. False below feature level 9"}
+                  rotates_keys: {type: boolean, description: "Always true, because a new CA also replaces the keys for sessions, tokens and stored secrets"}
                   has_former_keys: {type: boolean, description: "Such keys were replaced, and are trusted until the former CAs are forgotten"}
                   authorities:
                     type: array
@@ -351,7 +351,7 @@ paths:
       summary: Replace the CA for connections between nodes
       description: >-
         Nodes automatically get certificates from the new CA within seconds. The former CA remains trusted for nodes
-        that are down. From feature level 9 on, the keys for sessions, tokens and stored secrets are replaced too. What
+        that are down. The keys for sessions, tokens and stored secrets are replaced too. What
         the former keys issued remains valid until the former CAs are forgotten.
       operationId: replaceCa
       tags: [Cluster]
@@ -370,7 +370,7 @@ paths:
     delete:
       summary: Stop trusting former CAs
       description: >-
-        Rejected with 409 while any node has a certificate from a former CA. From feature level 9 on, this also ends the
+        Rejected with 409 while any node has a certificate from a former CA. This also ends the
         join tokens from before the last replacement, and the sessions and tokens of the keys that were replaced.
       operationId: forgetFormerCas
       tags: [Cluster]
@@ -384,7 +384,7 @@ paths:
     patch:
       summary: Change the zone, weight or vote of a node
       description: >-
-        A field that is absent keeps its value. Needs feature level 8. Returns 409 if the voting nodes would have no
+        A field that is absent keeps its value. Returns 409 if the voting nodes would have no
         quorum, and 403 if a witness or the last voting node would lose its vote. The node's `role` in /api/v1/cluster
         follows a change of its vote, usually within seconds. Content moves in the background.
       operationId: updateMember
@@ -944,7 +944,7 @@ paths:
         The next garbage collection removes their content, except for what running pushes have uploaded or found.
         `unknown_nodes` is the number of nodes that could not name all such content.
         Removing an image leaves layers that wait in turn, so repeat the request until the preview shows neither
-        `deleted` nor `undo`. Requires feature level 10.
+        `deleted` nor `undo`.
       operationId: releaseGc
       tags: [Retention]
       x-caisson-right: admin
@@ -1930,7 +1930,7 @@ paths:
       summary: Replace the cluster's signing key
       description: >-
         The prepared key becomes the current one, and the receipts of stages are then signed again. Without a prepared
-        key, the cluster creates one, or responds with 409 if a stage has receipts. Requires feature level 9.
+        key, the cluster creates one, or responds with 409 if a stage has receipts.
       operationId: rotateSigningKey
       tags: [Transfers]
       x-caisson-right: admin
@@ -1943,7 +1943,7 @@ paths:
     post:
       summary: Create the cluster's next signing key
       description: >-
-        It signs nothing until the next rotation, and replaces a key that was prepared before. Requires feature level 9.
+        It signs nothing until the next rotation, and replaces a key that was prepared before.
       operationId: prepareSigningKey
       tags: [Transfers]
       x-caisson-right: admin
@@ -1956,7 +1956,7 @@ paths:
     delete:
       summary: Stop trusting the cluster's former signing keys
       description: >-
-        Responds with 404 if there are none. Requires feature level 9.
+        Responds with 404 if there are none.
       operationId: forgetFormerSigningKeys
       tags: [Transfers]
       x-caisson-right: admin
@@ -2170,7 +2170,7 @@ paths:
                       description: >-
                         Totals. workers counts those that have a database and requested a job within 10 minutes.
                         counting means that the totals are not final, and more means that the lists are truncated. If
-                        all active workers run an earlier version, callers with the audit permission also get
+                        all active workers omit the gaps of their results, callers with the audit permission also get
                         blocked_by_old_workers, the pipelines that reject those workers' results
                   workers:
                     type: array
@@ -5466,7 +5466,6 @@ paths:
                       has_hidden: {type: boolean, description: Repositories that the caller may not pull from have changed}
                       releases:
                         type: object
-                        description: From feature level 9 on
                         required: [restored, withdrawn, stops, holds_automatic, preview_index]
                         properties:
                           restored: {type: array, description: Send these as items, items: {$ref: '#/components/schemas/ReleaseImage'}}
@@ -5475,7 +5474,7 @@ paths:
                           stops: {type: array, description: The open promotions that the withdrawals would stop, items: {type: string}}
                           holds_automatic: {type: boolean, description: The rollback would hold automatic promotions}
                           preview_index: {type: integer, description: Send this with the request}
-                          revision_is_chosen: {type: boolean, description: 'From feature level 10 on: the query named the revision. Send this with the request'}
+                          revision_is_chosen: {type: boolean, description: 'The query named the revision. Send this with the request'}
         default: {$ref: '#/components/responses/Errors'}
   /api/v1/environments/{stage}/changes:
     parameters:
@@ -5913,7 +5912,7 @@ paths:
           in: query
           schema: {type: string}
           description: >-
-            The report counts only in this repository's pipelines. Without it, or below feature level 9, the report
+            The report counts only in this repository's pipelines. Without it, the report
             counts in all pipelines. The response has `pipelines`, as in the list of reports.
       requestBody:
         required: true

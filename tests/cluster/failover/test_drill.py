@@ -527,7 +527,7 @@ def test_a_gate_asks_for_a_fresh_drill(run, login, cluster):
                               (("show", "latest", "-o", "html"), "<svg")):
         done = run("drill", *arguments, *login)
         assert done.returncode == 0 and wanted in done.stdout, done
-    # One of an earlier version stays readable, but opens no gate.
+    # A report without `proven` stays readable, but opens no gate.
     old = {key: value for key, value in one["report"].items() if key != "proven"}
     assert cluster.call(1, "/api/v1/drills", "POST", old).status == 201
     assert "unproven" in run("drill", "list", *login).stdout

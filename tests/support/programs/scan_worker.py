@@ -126,7 +126,7 @@ class ScanWorker:
         return self.call(f"{digest}/{self.name}/packages", "PUT", content)
 
     def statement(self, digest, findings=(), **metadata):
-        """findings None: the scanner understood nothing. incomplete=None: as workers of earlier versions."""
+        """findings None: the scanner understood nothing. incomplete=None: the result does not record its gaps."""
         metadata = {"incomplete": [] if self.records_gaps else None, **metadata}
         if metadata["incomplete"] is None:
             del metadata["incomplete"]
