@@ -51,14 +51,14 @@ def test_each_change_has_its_entry_on_every_node(cluster, name):
             if name in entry["object"]] == [one for one in wanted if name in one[1]]
     assert {entry["action"] for entry in found} == {action for action, _ in wanted}
     for entry in found:
-        assert list(entry)[:len(KEYS)] == KEYS
+        assert set(KEYS) <= set(entry)
         assert (entry["actor"], entry["from"]) == ("admin", "127.0.0.1"), entry
     changed = next(entry for entry in found if entry["action"] == "user.changed")
     assert changed["before"]["grants"] == [f"pull:{name}/**"]
     assert any("push" in grant for grant in changed["after"]["grants"])
     texts = [cluster.call(node, "/api/v1/audit/entries?n=1000&object=u" + name).json()["entries"]
              for node in (1, 2, 3)]
-    assert texts[0] == texts[1] == texts[2] and len(texts[0]) == 3
+    assert texts[0] == texts[1] == texts[2] and [list(entry)[:len(KEYS)] for entry in texts[0]] == [KEYS] * 3
 
 
 def test_filters(cluster, name):

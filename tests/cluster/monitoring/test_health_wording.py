@@ -65,7 +65,8 @@ def test_doctor_does_not_call_healthy_what_it_may_not_see(run, env, monkeypatch)
     done = run("doctor", env=env)
     assert done.returncode == 0 and done.stdout.startswith("Incomplete: directories and remotes were not"), done
     assert json.loads(run("doctor", "-o", "json", env=env).stdout)["is_complete"] is False
-    monkeypatch.setitem(ANSWERS, "/api/v1/cluster", {"members": [{"name": "node-1", "reachable": False}]})
+    monkeypatch.setitem(ANSWERS, "/api/v1/cluster", {"members": [{"name": "node-1", "reachable": False}], "problems": [
+        {"kind": "unreachable", "text": "node-1 is not reachable", "urgent": True}]})
     assert run("doctor", env=env).stdout.startswith("UNHEALTHY: node-1 is not reachable\n")
 
 
@@ -87,12 +88,10 @@ def test_doctor_drops_the_notes_of_steps_that_are_done_or_hidden(run, env, monke
     assert before - notes() == steps
 
 
-@pytest.mark.parametrize("level", [9, 10])
-def test_doctor_advises_forward_only_once_the_cluster_has_it(run, env, monkeypatch, level):
-    monkeypatch.setitem(ANSWERS, "/api/v1/cluster", {"level": level, "members": [{"name": "node-1"}]})
+def test_doctor_advises_forward_only(run, env, monkeypatch):
     monkeypatch.setitem(ANSWERS, "/api/v1/pipelines",
                         {"pipelines": [{"name": "shop", "document": {"stages": [{}, {"from": "dev"}]}}]})
-    assert ("forward_only" in run("doctor", env=env).stdout) == (level == 10)
+    assert "forward_only" in run("doctor", env=env).stdout
 
 
 @pytest.mark.slow

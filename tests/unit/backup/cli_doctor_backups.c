@@ -10,7 +10,7 @@
 constexpr uint64_t DAY_MS = 24 * 3600 * 1000;
 constexpr uint64_t NOW_MS = 20000 * DAY_MS;
 
-enum { NEVER = -1, OLD_NODE = -2, OLD_NODE_WITH_BUCKET = -3 };
+enum { NEVER = -1 };
 
 static json_t *days_ago(int days)
 {
@@ -23,29 +23,16 @@ static void test_backups_find__follows_the_alerts(void **)
         int complete, partial; /* Their ages in days. */
         const char *overdue;
     } cases[] = {
-        {NEVER, NEVER, NULL},
-        {2, NEVER, NULL},
-        {3, NEVER, "complete"},
-        {1, 9, NULL},
-        {3, 9, "complete"},
-        {7, 1, NULL},
-        {9, 1, "complete"},
-        {7, 3, "partial"},
-        {NEVER, 3, "partial"},
-        {3, OLD_NODE, "complete"},
-        {7, OLD_NODE_WITH_BUCKET, NULL},
-        {9, OLD_NODE_WITH_BUCKET, "complete"},
+        {NEVER, NEVER, NULL}, {2, NEVER, NULL},   {3, NEVER, "complete"},
+        {1, 9, NULL},         {3, 9, "complete"}, {7, 1, NULL},
+        {9, 1, "complete"},   {7, 3, "partial"},  {NEVER, 3, "partial"},
     };
     static struct findings found;
 
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         json_t *cluster = json_pack("{s:o}", "last_backup", days_ago(cases[i].complete));
 
-        if (cases[i].partial >= NEVER) {
-            json_object_set_new(cluster, "last_partial_backup", days_ago(cases[i].partial));
-        } else if (cases[i].partial == OLD_NODE_WITH_BUCKET) {
-            json_object_set_new(cluster, "bucket", json_object());
-        }
+        json_object_set_new(cluster, "last_partial_backup", days_ago(cases[i].partial));
         found.n = 0;
         backups_find(cluster, NOW_MS, &found);
         assert_int_equal(findings_count(&found), cases[i].overdue != NULL);

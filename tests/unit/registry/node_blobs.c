@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/piece.h"
 #include "node/content/content.h"
+#include "node/content/upload_id.h"
 #include "store/blobs/scan.h"
 #include "tests/lib/blob_client.h"
 
@@ -35,6 +36,13 @@ static void test_push__post_and_put(void **)
     assert_int_equal(count_copies(content), 3);
 }
 
+/* After the first byte, the location names the node that has the upload. */
+static void assert_same_upload(const char *location, const char *first)
+{
+    assert_true(
+        upload_ids_match(bytes_of_string(strrchr(location, '/') + 1), strrchr(first, '/') + 1));
+}
+
 static void test_push__big_in_pieces_through_other_nodes(void **)
 {
     uint8_t *data = random_content(BIG_SIZE);
@@ -56,7 +64,7 @@ static void test_push__big_in_pieces_through_other_nodes(void **)
         snprintf(range, sizeof range, "0-%zu", half - 1);
         assert_string_equal(answer.range, range);
     }
-    assert_string_equal(answer.location, location);
+    assert_same_upload(answer.location, location);
     buffer_release(&answer.body);
     assert_int_equal(put(2, location, digest, bytes_slice(content, half, BIG_SIZE)), 201);
     assert_true(count_copies(content) >= 2);
@@ -82,7 +90,7 @@ static void test_push__chunks_out_of_order_leave_the_session(void **)
     ask(1, "PATCH", location, "Content-Range: 7-9", bytes_slice(content, 7, 3), &answer);
     assert_int_equal(answer.status, 416);
     assert_string_equal(answer.range, "0-4");
-    assert_string_equal(answer.location, location);
+    assert_same_upload(answer.location, location);
     buffer_release(&answer.body);
     assert_int_equal(
         ask_status(0, "PATCH", location, "Content-Range: 5-9", bytes_slice(content, 5, 3)), 400);

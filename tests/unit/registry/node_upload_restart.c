@@ -185,9 +185,11 @@ static void test_away__nobody_waits_for_one_that_stays_away(void **)
     char location[512];
 
     open_session(0, "gone", location);
+    assert_int_equal(ask_status(0, "PATCH", location, NULL, BYTES_LITERAL("some")), 202);
     say_leaving(0, true, RESTART_WAIT_MS);
     node_stop(&cluster.nodes[0]);
-    assert_int_equal(ask_status(1, "PATCH", location, NULL, BYTES_LITERAL("more")), 404);
+    assert_int_equal(ask_status(1, "PATCH", location, "Content-Range: 4-7", BYTES_LITERAL("more")),
+                     404);
     say_leaving(0, false, 0);
 }
 
