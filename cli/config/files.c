@@ -15,6 +15,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -325,7 +326,23 @@ static bool is_in_api_form(json_t *document, const struct form_kind *kind)
     return false;
 }
 
-/* Is it ours, perhaps with a typing error? Kubernetes has kinds too. */
+/* Is it a setting of this kind whose key "kind" is missing or miswritten? */
+static bool lacks_only_kind(json_t *document, const struct form_kind *kind)
+{
+    const char *key;
+    json_t *value;
+
+    json_object_foreach(document, key, value)
+    {
+        if (strcasecmp(key, "kind") != 0 && strcmp(key, "name") != 0 &&
+            form_field_find(kind->fields, key) == NULL) {
+            return false;
+        }
+    }
+    return json_object_get(document, "name") != NULL && json_object_size(document) > 1;
+}
+
+/* Is it ours, perhaps with a mistake, such as a list around it? Kubernetes has kinds too. */
 static bool is_of_settings(json_t *document)
 {
     const char *noun = json_member_string(document, "kind");
@@ -333,8 +350,13 @@ static bool is_of_settings(json_t *document)
     if (noun != NULL) {
         return json_object_get(document, "apiVersion") == NULL && nearest_kind(noun) != NULL;
     }
+    for (size_t i = 0; i < json_array_size(document); i++) {
+        if (is_of_settings(json_array_get(document, i))) {
+            return true;
+        }
+    }
     FORM_KIND_FOR_EACH (kind) {
-        if (is_in_api_form(document, kind)) {
+        if (is_in_api_form(document, kind) || lacks_only_kind(document, kind)) {
             return true;
         }
     }
@@ -416,6 +438,9 @@ static bool read_file(struct reading *reading, const char *path, bool is_below)
         cli_note("%s is skipped: it has no settings", path);
     } else {
         is_good = take_text(reading, path, buffer_view(&text));
+        if (!is_good && is_below) {
+            cli_note("if %s belongs to another program, move it out of the directory", path);
+        }
     }
     buffer_release(&text);
     return is_good;

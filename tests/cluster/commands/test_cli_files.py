@@ -261,7 +261,10 @@ def test_json_is_read_as_python_writes_it(node, tmp_path):
 
 @pytest.mark.parametrize("text, words", [
     ("groups: [{name: a}]", "config export --to DIR"),
-    ("quotas:\n", "has no kind"),
+    ("quotas:\n", "move it out of the directory"),
+    ("[{kind: group, name: a}]", "has no kind"),
+    ("name: a\nmembers: [ann]", "has no kind"),
+    ("Kind: group\nname: a", "has no kind"),
     ("pipeline: 2024\nstages: []", "has no kind"),
     ("remote: hub\nupstream: http://127.0.0.1:9", "has no kind"),
     ("mirror: base\nremote: hub", "has no kind"),
