@@ -4,12 +4,14 @@
 #include "base/memory.h"
 #include "base/tls/algorithms.h"
 #include "cli/service_user.h"
+#include "node/cluster/data_path.h"
 #include "node/cluster/member_probe.h"
 #include "node/cluster/shared_secret.h"
 #include "node/core/config.h"
 #include "node/core/control/level_file.h"
 #include "node/serve/addresses.h"
 #include "node/serve/identity.h"
+#include "store/catalog/level.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -83,6 +85,25 @@ static void warn_of_other_name(const struct config *config, struct start_check *
     }
 }
 
+/* A stopped node cannot tell whether the others are stopped too, as its upgrade needs. A node that
+ * has never run, or has a new cluster's commands, has no level yet. */
+static enum error check_floor(const struct config *config, struct start_check *check,
+                              struct reason *why)
+{
+    if (level_file_has_floor(config->data_dir) || cluster_files_has_bootstrap(config->data_dir) ||
+        !data_path_exists(config->data_dir, "log/vote")) {
+        return OK;
+    }
+    if (check->data_state.is_running) {
+        return member_probe_level(&check->data_state, why);
+    }
+    reason_set(&check->warning,
+               "this node's cluster seems older than version 0.%u. The node then serves no clients "
+               "until all nodes are upgraded, so stop and upgrade them all now",
+               LEVEL_FLOOR);
+    return OK;
+}
+
 static enum error check_member(const struct config *config, struct start_check *check,
                                struct reason *why)
 {
@@ -91,7 +112,7 @@ static enum error check_member(const struct config *config, struct start_check *
 
     error = error != OK ? error : level_file_check(config->data_dir, why);
     if (error == OK && data_state->kind == DATA_MEMBER) {
-        error = member_probe_level(data_state, why);
+        error = check_floor(config, check, why);
         member_probe_if_moved(data_state);
     }
     if (error != OK) {

@@ -345,7 +345,9 @@ static void print_status(const struct cli_args *args, const json_t *cluster, boo
     if (json_object_get(cluster, "can_lose_a_zone") != NULL) {
         print_zone_health(json_object_get(cluster, "can_lose_a_zone"));
     }
-    if (is_single(cluster)) {
+    if (cluster_has_problem(cluster, "old_level")) {
+        printf("Stop the nodes that are not upgraded yet, upgrade them, and start them.\n");
+    } else if (is_single(cluster)) {
         printf("This is the only node. With three nodes, you could take any one of them down.\n");
     } else if (cluster_count_active(cluster) == 1 &&
                json_array_size(json_object_get(cluster, "problems")) == 0) {

@@ -8,7 +8,6 @@
 #include "node/cluster/data_state.h"
 #include "node/cluster/member_calls.h"
 #include "node/cluster/survey.h"
-#include "node/core/control/level_file.h"
 #include "node/core/own_address.h"
 #include "store/catalog/level.h"
 
@@ -89,10 +88,7 @@ enum error member_probe_level(const struct data_state *data_state, struct reason
     struct member_call own;
     bool can_replace;
 
-    PRE(data_state->kind == DATA_MEMBER);
-    if (!data_state->is_running || level_file_has_floor(data_state->directory)) {
-        return OK;
-    }
+    PRE(data_state->kind == DATA_MEMBER && data_state->is_running);
     ask_own_process(data_state, &own);
     /* Replacing a process of this release changes nothing, whatever the cluster's level is. */
     can_replace = is_alone(&own) || json_member_int(own.answer, "level", 0) > LEVEL_FLOOR ||
@@ -100,9 +96,10 @@ enum error member_probe_level(const struct data_state *data_state, struct reason
     member_calls_release(&own, 1);
     return can_replace ? OK
                        : fail(why, ERROR_UNSUPPORTED,
-                              "this version can be installed node by node only in a cluster of "
-                              "version 0.%u or later, and this one is older: stop all its nodes, "
-                              "upgrade them all, and then start them. Nothing was changed",
+                              "nothing was changed, because a cluster that is older than version "
+                              "0.%u cannot be "
+                              "upgraded node by node: stop all its nodes, upgrade them all, and "
+                              "then start them. A single node only needs a restart",
                               LEVEL_FLOOR);
 }
 

@@ -170,12 +170,11 @@ enum error catalog_floor_check(struct catalog_txn *txn, struct reason *why)
     if (range.lowest >= LEVEL_FLOOR) {
         return fail(why, ERROR_UNAVAILABLE, "this node is still catching up with the log");
     }
-    return fail(why, ERROR_UNAVAILABLE,
-                "the cluster is at feature level %u, and this version serves it only from level %u "
-                "on: upgrade and start all other nodes, beginning with " BYTES_FMT
-                ". If that node is lost, run `caisson node delete " BYTES_FMT "`",
-                catalog_level(txn), LEVEL_FLOOR, BYTES_ARG(range.lowest_name),
-                BYTES_ARG(range.lowest_name));
+    return fail(
+        why, ERROR_UNAVAILABLE,
+        "the cluster is older than version 0.%u: upgrade and start all nodes, also " BYTES_FMT
+        ". If that one is lost, run `caisson node delete " BYTES_FMT "`",
+        LEVEL_FLOOR, BYTES_ARG(range.lowest_name), BYTES_ARG(range.lowest_name));
 }
 
 static enum error refuse_row(struct catalog_txn *txn, const struct command_row *row,

@@ -59,10 +59,13 @@ def test_an_older_cluster_is_told_to_stop_all_nodes_and_then_opens(released):
         assert refused.returncode != 0 and ADVICE in refused.stderr, refused
         assert_serves(cluster, (1, 2, 3), digest)
         cluster.script("stop")
-        assert check(cluster, 1).returncode == 0
+        warned = check(cluster, 1)
+        assert warned.returncode == 0 and "stop and upgrade them all now" in warned.stderr, warned
         cluster.start()
         assert_serves(cluster, (1, 2, 3), digest)
         cluster.wait_same_state()
+        cluster.kill(1)
+        assert "older" not in check(cluster, 1).stderr
 
 
 @pytest.mark.parametrize("released, nodes", [("previous", 3), ("level-10", 1)], indirect=["released"])
@@ -89,10 +92,29 @@ def test_a_node_that_was_upgraded_alone_does_not_serve_and_can_go_back(released)
         cluster.wait_same_state()
 
 
+@pytest.mark.parametrize("released", ["level-10"], indirect=True)
+def test_a_lost_node_is_deleted_although_copies_are_missing(released):
+    """Nothing is repaired below the floor, so waiting for more copies would never end."""
+    with old_cluster(released, 3) as cluster:
+        versions.wait_announced(cluster)
+        cluster.kill(2)
+        digest = cluster.push_image(1, "old/app", "1", "old")
+        layer = cluster.push_blob(1, "old/app", bytes(caisson.COPIED))
+        cluster.script("stop")
+        for node in (1, 2):
+            cluster.restart(node)
+        caisson.wait_until(lambda: "node-3" in wait_for_advice(cluster, 1), 30, "it names node 3")
+        assert "Do not take a node down" not in command.run(cluster, "status", node=1, code=1)
+        command.run(cluster, "node", "delete", "node-3", "--yes", node=1)
+        cluster.wait_ready([1, 2])
+        assert_serves(cluster, (1, 2), digest)
+        assert cluster.call(2, f"/v2/old/app/blobs/{layer}").status == 200
+
+
 def wait_for_advice(cluster, node):
     def advice():
         text = caisson.request(cluster.url(node) + "/readyz").body.decode()
-        return text if "upgrade and start all other nodes" in text else None
+        return text if "upgrade and start all nodes" in text else None
     return caisson.wait_until(advice, 30, f"node {node} says what it waits for")
 
 
@@ -109,7 +131,7 @@ def test_a_lost_node_keeps_the_cluster_below_the_floor_until_it_is_deleted(open_
         assert refused.status == 503 and "node-3" in refused.error()[1], (path, refused)
     status = json.loads(command.run(cluster, "status", "-o", "json", node=1, code=1))
     assert "old_level" in {problem["kind"] for problem in status["problems"]}
-    caisson.wait_until(lambda: "upgrade and start all other nodes" in cluster.log(1), 30, "the log has the advice")
+    caisson.wait_until(lambda: "upgrade and start all nodes" in cluster.log(1), 30, "the log has the advice")
     index = cluster.status(1)["node"]["applied_index"]
     caisson.let_pass(2)
     assert cluster.status(1)["node"]["applied_index"] == index, "no job runs"

@@ -12,6 +12,7 @@
 #include "node/api/cluster/cluster_view.h"
 #include "node/core/control/troubles.h"
 #include "raft/consensus.h"
+#include "store/catalog/level.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -311,8 +312,10 @@ static void judge_files(struct judge *judge, const struct node_facts *node)
         add(judge, PROBLEM_MISSING_BLOBS, node, NULL, "blob files are missing from the disk of %s",
             name);
     } else if ((is_self ? own->is_unchecked : (node->troubles & TROUBLE_BLOBS_UNCHECKED) != 0) &&
-               judge->view->log.has_quorum && !node->is_joining) {
-        /* Without a quorum, or before the end of its join, a node cannot look yet. */
+               judge->view->log.has_quorum && !node->is_joining &&
+               judge->view->level >= LEVEL_FLOOR) {
+        /* Without a quorum, before the end of its join, or below the floor, a node cannot look yet.
+         */
         add(judge, PROBLEM_UNKNOWN, node, NULL, "%s is still checking that its files are there",
             name);
     }
@@ -428,10 +431,10 @@ static void judge_members(struct judge *judge)
     }
     if (!judge->is_standby && !judge->view->log.has_quorum) {
         judge_no_quorum(judge);
-    } else if (!judge->is_standby && judge->view->is_below_floor) {
+    } else if (!judge->is_standby && judge->view->level < LEVEL_FLOOR) {
         add(judge, PROBLEM_OLD_LEVEL, NULL, NULL,
-            "the cluster is at feature level %u, which this version does not serve",
-            judge->view->level);
+            "the cluster is older than version 0.%u, so %s does not serve clients", LEVEL_FLOOR,
+            judge->view->node_name);
     }
     for (size_t i = 0; i < judge->n; i++) {
         if (!judge->nodes[i].is_running) {

@@ -312,7 +312,6 @@ void cluster_view_take(struct worker *worker, struct cluster_view *view)
     }
     catalog_txn_hash(&txn, view->state_hash);
     view->level = catalog_level(&txn);
-    view->is_below_floor = view->level < LEVEL_FLOOR;
     view->own_level = catalog_own_level(worker->catalog);
     MEMBER_FOR_EACH (member, &txn) {
         if (view->n_members < CONSENSUS_MEMBERS_MAX) {

@@ -74,7 +74,6 @@ struct cluster_view {
     uint64_t applied_index;   /* The log entry that state_hash belongs to. */
     char state_hash[65];
     unsigned level;            /* store/catalog/level.h */
-    bool is_below_floor;       /* Likewise. */
     unsigned own_level;        /* The highest that this program knows. */
     uint64_t under_replicated; /* Blobs with fewer live copies than required. */
     /* Age of the oldest of them; if there are many, only some are examined. */

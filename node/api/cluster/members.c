@@ -194,7 +194,10 @@ static void rest(struct api_call *call)
  * were lost while others were being read. OK with call->wait: the repair is still making copies. */
 static enum error check_records(struct api_call *call, struct removal *removal)
 {
-    unsigned others = catalog_others_needed(call->txn, removal->member);
+    /* Below the floor, more copies are made only after this removal has raised the level. */
+    unsigned others = catalog_floor_check(call->txn, NULL) == OK
+                          ? catalog_others_needed(call->txn, removal->member)
+                          : 1;
     uint64_t n = count_depending(call, removal, others), now = clock_monotonic_ms();
 
     if (n == 0) {

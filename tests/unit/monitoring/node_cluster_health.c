@@ -3,6 +3,7 @@
 #include "node/api/cluster/cluster_health.h"
 #include "node/api/cluster/cluster_view.h"
 #include "node/core/control/troubles.h"
+#include "store/catalog/level.h"
 #include "store/catalog/placement.h"
 #include "store/catalog/replay.h"
 #include "tests/lib/site_fixture.h"
@@ -35,6 +36,7 @@ static void begin(size_t n)
     view.log.has_quorum = true;
     view.log.health = HEALTH_GOOD;
     view.write_quorum = 2;
+    view.level = LEVEL_FLOOR;
     for (size_t node = 1; node <= n; node++) {
         struct member_view *member = &view.members[node - 1];
 
