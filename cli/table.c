@@ -19,11 +19,6 @@
 
 constexpr int CELL_MAX = 4096; /* Has room for the reason of a gate with its remedy. */
 
-const char *cli_heading(const char *at_terminal, const char *in_pipe)
-{
-    return at_terminal != NULL && terminal_columns(STDOUT_FILENO) > 0 ? at_terminal : in_pipe;
-}
-
 void cli_table_init(struct cli_table *table, size_t columns, const char *const *headings)
 {
     PRE(columns > 0 && columns <= CLI_COLUMNS_MAX);
@@ -241,7 +236,7 @@ void cli_table_open(struct cli_table *table, const struct cli_column *columns)
     cli_table_init(table, n, NULL);
     table->has_headings = true;
     for (size_t i = 0; i < n; i++) {
-        cli_table_cell(table, "%s", cli_heading(columns[i].at_terminal, columns[i].heading));
+        cli_table_cell(table, "%s", columns[i].heading);
         table->is_minor[i] = columns[i].is_minor;
         table->hides_unknown[i] = columns[i].hides_unknown;
     }
@@ -327,7 +322,7 @@ void cli_fields_print(const struct cli_column *columns, const json_t *object)
     }
     cli_table_init(&table, 2, NULL);
     for (const struct cli_column *column = columns; column->heading != NULL; column++) {
-        add_label(&table, cli_heading(column->at_terminal, column->heading));
+        add_label(&table, column->heading);
         add_cell(&table, column, object);
         if (table.cells[table.n_cells - 1][0] == '\0') {
             free(table.cells[--table.n_cells]);

@@ -33,8 +33,6 @@ struct cli_column {
     const char *absent; /* Shown if the value is missing or null. */
     const char *blank;  /* Shown instead of an empty cell. */
     bool is_minor;      /* A terminal that is too narrow drops it first, from right to left. */
-    /* A clearer heading for people. Pipes keep the one that scripts know. NULL: the same. */
-    const char *at_terminal;
     bool hides_unknown; /* A terminal hides the column if every row says "unknown". */
     bool is_optional;   /* cli_table_list() leaves it out if the first object lacks the key. */
 };
@@ -63,8 +61,6 @@ void cli_cell_words(struct cli_table *table, const json_t *value);   /* "a,b". *
 
 /* --- any table, cell by cell ------------------------------------------------------------------ */
 
-/* Choose a heading, as at_terminal of a column does. */
-const char *cli_heading(const char *at_terminal, const char *in_pipe);
 /* headings: the names of all columns, for the first row; NULL: none. Without headings, a table with
  * as many columns (more than two) as the previous one is its next page, and hides the same ones. */
 void cli_table_init(struct cli_table *table, size_t columns, const char *const *headings);

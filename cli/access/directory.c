@@ -224,7 +224,7 @@ static void print_directories(const json_t *body)
         {"DIRECTORY", "name", .absent = "-"},
         {"STATE", "state", state_cell},
         {"SERVERS", "url", .absent = "-"},
-        {"SEARCHES AS", "user", .absent = "-", .is_minor = true, .at_terminal = "SEARCH USER"},
+        {"SEARCH USER", "user", .absent = "-", .is_minor = true},
         {},
     };
 

@@ -54,7 +54,7 @@ static void print_handled(const json_t *handled)
         {"STATUS", .cell = status_cell},
         {"MS", "ms", cli_cell_number, .is_minor = true},
         {"REQUEST", .cell = request_cell},
-        {"BECAUSE", "because", .absent = "-", .at_terminal = "REASON"},
+        {"REASON", "because", .absent = "-"},
         {},
     };
 

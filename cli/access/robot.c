@@ -70,8 +70,8 @@ static void print_robot(const json_t *robot)
     };
     static const struct cli_column keys[] = {
         {"KEY", NULL, key_cell},
-        {"MADE", "made", cli_cell_time, .at_terminal = "CREATED"},
-        {"ENDS", "expires", cli_cell_time, .at_terminal = "EXPIRES"},
+        {"CREATED", "made", cli_cell_time},
+        {"EXPIRES", "expires", cli_cell_time},
         {"VALID", NULL, cli_cell_valid},
         {},
     };
@@ -171,9 +171,7 @@ static int run_rotate(const struct cli_args *args)
 
 static void print_robots(const json_t *reply)
 {
-    const char *const headings[] = {
-        "ROBOT", "PERSON", "KEY", cli_heading("CREATED", "MADE"), cli_heading("EXPIRES", "ENDS"),
-        "VALID"};
+    const char *const headings[] = {"ROBOT", "PERSON", "KEY", "CREATED", "EXPIRES", "VALID"};
     struct cli_table table;
     json_t *robot, *key;
     size_t i, k;

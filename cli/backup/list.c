@@ -71,8 +71,7 @@ static void print_list(const json_t *list)
 {
     struct cli_column columns[CLI_COLUMNS_MAX] = {
         {"BACKUP", "backup"},
-        {"TAKEN", "taken", cli_cell_time, .absent = "?", .is_minor = true,
-         .at_terminal = "CREATED"},
+        {"CREATED", "taken", cli_cell_time, .absent = "?", .is_minor = true},
         {"BLOBS", "blobs", cli_cell_number, .is_minor = true},
         {"SIZE", "bytes", cli_cell_size},
         {"MISSING", "missing", cli_cell_count},

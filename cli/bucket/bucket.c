@@ -205,7 +205,7 @@ static int run_show(const struct cli_args *args)
         {"TO WRITE", "waiting", cell_any, .in = "state"},
         {"TO DELETE", "dead", cell_any, .in = "state"},
         {"MISSING", "missing", cell_any, .in = "state"},
-        {"OF THAT UNREADABLE", "unreadable", cell_any, .in = "state", .at_terminal = "UNREADABLE"},
+        {"UNREADABLE", "unreadable", cell_any, .in = "state"},
         {},
     };
     json_t *bucket;

@@ -56,7 +56,7 @@ static void print_authorities(const json_t *body)
     static const struct cli_column columns[] = {
         {"ID", "id", cli_cell_short},
         {"STATE", "state"},
-        {"ENDS", "ends", cli_cell_time, .at_terminal = "EXPIRES"},
+        {"EXPIRES", "ends", cli_cell_time},
         {"REPLACED", "replaced", cli_cell_age, .absent = "-"},
         {"NODES", "nodes", cli_cell_list, .blank = "-"},
         {},

@@ -547,8 +547,7 @@ static void print_settings(const json_t *body)
     json_t *list = json_object_get(settings, "untagged"), *row;
     size_t i;
 
-    cli_line("%s: %s", cli_heading("grace period (--lease)", "lease"),
-             cli_text_or(settings, "lease", "?"));
+    cli_line("grace period (--lease): %s", cli_text_or(settings, "lease", "?"));
     json_array_foreach(list, i, row)
     {
         cli_line("untagged manifests of %s: %s", cli_text_or(row, "repositories", "all others"),
@@ -562,8 +561,7 @@ static void print_settings(const json_t *body)
     }
     cli_line("audit trail: %s", cli_text_or(history, "audit", "forever"));
     cli_line("history of tags: %s", cli_text_or(history, "tag_history", "forever"));
-    cli_line("%s: %s", cli_heading("closed promotions", "ended promotions"),
-             cli_text_or(history, "promotions", "forever"));
+    cli_line("closed promotions: %s", cli_text_or(history, "promotions", "forever"));
     print_untagged(json_object_get(body, "due"), NAMED_MAX);
     gc_waiting_print(json_object_get(body, "due"));
 }

@@ -26,7 +26,7 @@ static void print_uploads(const json_t *body)
         {"REPOSITORY", "repository"},
         {"USER", "user"},
         {"NODE", "node", .is_minor = true},
-        {"BEGUN", "begun", cli_cell_time, .is_minor = true, .at_terminal = "STARTED"},
+        {"STARTED", "begun", cli_cell_time, .is_minor = true},
         {"BYTES", "bytes", cli_cell_size},
         {"IDLE", "idle_seconds", cli_cell_seconds, .absent = "(sending)"},
         {"ID", "id"},

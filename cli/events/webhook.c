@@ -178,7 +178,7 @@ static void print_webhook(const json_t *webhook)
         {"WHY", "state", cell_why},
         {"FAILING SINCE", "failing_since", cli_cell_time, .in = "state", .absent = ""},
         {"BEHIND", "state", cell_behind},
-        {"DONE UP TO", "cursor", .in = "state", .at_terminal = "CURSOR"},
+        {"CURSOR", "cursor", .in = "state"},
         {"NEWEST EVENT", "newest", .in = "state"},
         {"LOST EVENTS", "dropped", cell_dropped, .in = "state"},
         {},

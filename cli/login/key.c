@@ -72,8 +72,8 @@ static const struct cli_id_kind key_ids = {"key", "key list", "name"};
 /* --- list, show ------------------------------------------------------------------------------- */
 
 #define COLUMNS                                                                                    \
-    {"KEY", "name", .absent = "?"}, {"MADE", "made", cli_cell_time, .at_terminal = "CREATED"},     \
-        {"ENDS", "expires", cli_cell_time, .at_terminal = "EXPIRES"},                              \
+    {"KEY", "name", .absent = "?"}, {"CREATED", "made", cli_cell_time},                            \
+        {"EXPIRES", "expires", cli_cell_time},                                                     \
     {                                                                                              \
         "VALID", NULL, cli_cell_valid                                                              \
     }

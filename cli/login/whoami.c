@@ -44,7 +44,7 @@ static void print_person(const json_t *person)
         {.heading = "SERVER", .key = "server"},
         {.heading = "LOGIN", .key = "login"},
         {.heading = "KEY", .key = "name", .in = "key", .absent = ""},
-        {.heading = "ENDS", .key = "expires", .cell = cell_end, .at_terminal = "EXPIRES"},
+        {.heading = "EXPIRES", .key = "expires", .cell = cell_end},
         {.heading = "GROUPS", .key = "groups", .cell = cli_cell_list},
         {.heading = "ADMINISTRATOR", .key = "administrator", .cell = cli_cell_yes},
         {},

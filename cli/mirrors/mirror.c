@@ -80,7 +80,7 @@ static void print_looks(const json_t *lists, const json_t *state)
         {"REPOSITORY", "repository", .blank = "(their list)"},
         {"TAGS", "tags", cli_cell_number},
         {"NEW", "images", cli_cell_number},
-        {"LAST LOOK", "time", cli_cell_time, .at_terminal = "LAST CHECK"},
+        {"LAST CHECK", "time", cli_cell_time},
         {"STATE", .cell = sync_cell},
         {},
     };

@@ -126,7 +126,7 @@ static int show(const struct cli_args *args, const json_t *holds)
         {"ID", "id"},
         {"KIND", "kind"},
         {"SCOPE", .cell = scope_cell},
-        {"STOPS", .cell = stops_cell, .at_terminal = "BLOCKS"},
+        {"BLOCKS", .cell = stops_cell},
         {"SINCE", "since", cli_cell_time},
         {"UNTIL", "until", cli_cell_time, .absent = "(no end)"},
         {"BY", "by"},

@@ -320,7 +320,7 @@ void cli_promotion_print(const json_t *promotion)
         {"PIPELINE", "pipeline"},
         {"STAGES", .cell = stages_cell},
         {"STATE", "state"},
-        {"ASKED BY", "requester", .at_terminal = "REQUESTED BY"},
+        {"REQUESTED BY", "requester"},
         {},
     };
     struct cli_table table;

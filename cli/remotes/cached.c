@@ -169,7 +169,7 @@ static void print_gone(const json_t *body)
     static const struct cli_column columns[] = {
         {"REPOSITORY", "repository"},
         {"TAG", "tag"},
-        {"GONE SINCE", "since", cli_cell_time, .at_terminal = "DELETED SINCE"},
+        {"DELETED SINCE", "since", cli_cell_time},
         {},
     };
 

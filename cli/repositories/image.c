@@ -252,7 +252,7 @@ static void print_findings(const json_t *document)
         {"FIXED IN", "fixed_in", .blank = "-", .is_minor = true},
         {"STAGE", "stage", .blank = "-", .is_minor = true},
         {"RUNS IN", "runs_in", cli_cell_words, .blank = "-", .is_minor = true},
-        {"MENDED BY", "mended_by", name_cell, .absent = "-", .at_terminal = "FIXED BY"},
+        {"FIXED BY", "mended_by", name_cell, .absent = "-"},
         cli_exception_column(findings),
         {},
     };

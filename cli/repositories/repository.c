@@ -61,7 +61,7 @@ static void print_usage(const json_t *document)
     static const struct cli_column columns[] = {
         {"REPOSITORY", "name", .absent = "(all of these)"},
         {"SIZE", "bytes", cli_cell_size, .absent = "-"},
-        {"ALONE", "alone", cli_cell_size, .absent = "-", .at_terminal = "UNSHARED"},
+        {"UNSHARED", "alone", cli_cell_size, .absent = "-"},
         {"TAGS", "tags", cli_cell_number},
         {"LAST PUSH", "pushed", cli_cell_time, .absent = "-", .is_minor = true},
         {"LAST PULL", "pulled", cli_cell_time, .absent = "-"},
@@ -134,8 +134,7 @@ static int run_show(const struct cli_args *args)
         {"TAGS", "tags", cli_cell_number},
         {"SIZE", "bytes", cli_cell_size},
         {"NEWEST TAG", "tag", .in = "newest"},
-        {"ITS DIGEST", "digest", cli_cell_short, .in = "newest", .absent = "",
-         .at_terminal = "NEWEST DIGEST"},
+        {"NEWEST DIGEST", "digest", cli_cell_short, .in = "newest", .absent = ""},
         {"SINCE", "since", cli_cell_time, .in = "newest", .absent = ""},
         {"KIND", "kind"},
         {"PULLS", "pulls", cli_cell_number, .absent = ""},

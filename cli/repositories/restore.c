@@ -61,9 +61,9 @@ static void print_deleted(const json_t *document)
     static const struct cli_column columns[] = {
         {"TAG", "tag", .blank = "-"},
         {"DIGEST", "digest", cli_cell_digest},
-        {"SINCE", "time", cli_cell_time, .at_terminal = "DELETED"},
+        {"DELETED", "time", cli_cell_time},
         {"BY", "by", .is_minor = true},
-        {"CAN RETURN", "can_return", cli_cell_yes, .at_terminal = "RESTORABLE"},
+        {"RESTORABLE", "can_return", cli_cell_yes},
         {"UNTIL", "until", cli_cell_time},
         {},
     };

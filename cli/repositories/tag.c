@@ -187,7 +187,7 @@ static void print_ends(const json_t *body)
     static const struct cli_column columns[] = {
         {"REPOSITORY", "repository"},
         {"TAG", "tag"},
-        {"ENDS", "ends", cli_cell_time, .at_terminal = "EXPIRES"},
+        {"EXPIRES", "ends", cli_cell_time},
         {},
     };
 

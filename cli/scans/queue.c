@@ -61,7 +61,7 @@ static const struct cli_column worker_columns[] = {
     {.heading = "VERSION", .key = "tool_version", .is_minor = true},
     {.heading = "STATE", .key = "state"},
     {.heading = "DATABASE", .key = "database_time", .cell = cli_cell_age, .absent = "-"},
-    {.heading = "ASKED", .key = "asked", .cell = cli_cell_age, .at_terminal = "LAST POLL"},
+    {.heading = "LAST POLL", .key = "asked", .cell = cli_cell_age},
     {},
 };
 
@@ -70,17 +70,12 @@ static const struct cli_column waiting_columns[] = {
     {.heading = "PLATFORM", .key = "platform", .absent = "-", .is_minor = true},
     {.heading = "SCANNER", .key = "scanner"},
     {.heading = "WHY", .key = "reason"},
-    {.heading = "PLACE",
-     .key = "position",
-     .cell = cli_cell_number,
-     .absent = "running",
-     .at_terminal = "POSITION"},
-    {.heading = "ABOUT",
+    {.heading = "POSITION", .key = "position", .cell = cli_cell_number, .absent = "running"},
+    {.heading = "ESTIMATED WAIT",
      .key = "wait_seconds",
      .cell = cli_cell_seconds,
      .absent = "-",
-     .is_minor = true,
-     .at_terminal = "ESTIMATED WAIT"},
+     .is_minor = true},
     {},
 };
 

@@ -60,7 +60,7 @@ static struct succession find_succession(struct catalog_txn *txn, const struct p
                                          const struct pipeline *after)
 {
     struct succession succession = {txn, bytes_of_string(after->name), before, after};
-    enum match first = !replays_below(txn, LEVEL_9) ? SAME_PATTERN : SAME_NAME;
+    enum match first = replays_below(txn, LEVEL_9) ? SAME_NAME : SAME_PATTERN;
     bool is_taken[STAGES_MAX] = {false};
 
     for (size_t i = 0; i < before->n_stages; i++) {

@@ -167,7 +167,7 @@ void webhook_id(struct catalog_txn *txn, const struct promotion *promotion, cons
 
 static size_t text_max(struct catalog_txn *txn)
 {
-    return !replays_below(txn, LEVEL_7) ? WEBHOOK_TEXT_MAX : WEBHOOK_TEXT_BEFORE;
+    return replays_below(txn, LEVEL_7) ? WEBHOOK_TEXT_BEFORE : WEBHOOK_TEXT_MAX;
 }
 
 struct bytes webhook_text_fit(struct catalog *catalog, struct bytes text,

@@ -225,7 +225,7 @@ static void decide_context(const struct gate_input *input, const struct promotio
 {
     struct report report = find_report(input, &item->root, wanted);
     /* A report without a repository would count for all pipelines. */
-    struct bytes repository = !replays_below(input->txn, LEVEL_9) ? item->source : BYTES_NONE;
+    struct bytes repository = replays_below(input->txn, LEVEL_9) ? BYTES_NONE : item->source;
     const char *first = json_is_string(wanted->reporters)
                             ? json_string_value(wanted->reporters)
                             : json_string_value(json_array_get(wanted->reporters, 0));

@@ -136,7 +136,7 @@ bool image_walk(struct catalog_txn *txn, struct bytes repository, const struct d
 {
     struct walk walk = {.txn = txn, .repository = repository, .visit = visit, .data = data};
 
-    walk.n_max = !replays_below(txn, LEVEL_7) ? MANIFESTS_MAX : MANIFESTS_BEFORE;
+    walk.n_max = replays_below(txn, LEVEL_7) ? MANIFESTS_BEFORE : MANIFESTS_MAX;
     return walk_image(&walk, root);
 }
 

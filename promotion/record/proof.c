@@ -362,8 +362,8 @@ void apply_proof_answer(const struct command_context *context, struct unpacker *
     unpack_array_of(body, 4);
     id = unpack_string(body, PROMOTION_ID_SIZE);
     member = unpack_uint(body);
-    document = unpack_string(body, !replays_below(context->txn, LEVEL_7) ? PROOF_STATEMENT_MAX
-                                                                         : STATEMENT_BEFORE);
+    document = unpack_string(body, replays_below(context->txn, LEVEL_7) ? STATEMENT_BEFORE
+                                                                        : PROOF_STATEMENT_MAX);
     signature = unpack_bin(body, SIGNATURE_SIZE);
     if (unpack_end(body) != OK || proof_find(context->txn, id, &proof) != OK) {
         (void)outcome_fail(outcome, ERROR_INVALID,

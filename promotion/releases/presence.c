@@ -55,9 +55,8 @@ const char *presence_describe(enum presence presence)
 void presence_advise(struct catalog_txn *txn, enum presence presence, const struct stage *stage,
                      char *out, size_t size)
 {
-    const char *again = !replays_below(txn, LEVEL_9)
-                            ? " again"
-                            : " again, with the tag that was moved away from it";
+    const char *again =
+        replays_below(txn, LEVEL_9) ? " again, with the tag that was moved away from it" : " again";
 
     if (stage->is_forward_only && !replays_below(txn, LEVEL_11)) {
         again = " again, under a new version or commit ID";

@@ -164,7 +164,7 @@ bool catalog_provider_has_people(struct catalog_txn *txn, struct bytes provider,
 
 size_t external_groups_most(struct catalog_txn *txn)
 {
-    return !replays_below(txn, LEVEL_7) ? EXTERNAL_CLAIMED_MAX : EXTERNAL_GROUPS_MAX;
+    return replays_below(txn, LEVEL_7) ? EXTERNAL_GROUPS_MAX : EXTERNAL_CLAIMED_MAX;
 }
 
 struct bytes external_name_here(struct catalog_txn *txn, struct bytes user, char *text)

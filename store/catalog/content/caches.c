@@ -69,7 +69,7 @@ bool cache_check_quota(struct catalog_txn *txn, struct bytes glob, uint64_t max_
     (void)outcome_fail(outcome, ERROR_BUSY,
                        BYTES_FMT " is a cache, which requires a size limit: set another size, or "
                                  "remove the cache (caisson cache %s)",
-                       BYTES_ARG(glob), !replays_below(txn, LEVEL_7) ? "delete" : "remove");
+                       BYTES_ARG(glob), replays_below(txn, LEVEL_7) ? "remove" : "delete");
     return false;
 }
 

@@ -617,7 +617,7 @@ void undelete_apply(const struct command_context *context, struct unpacker *body
                     struct outcome *outcome)
 {
     struct restoring restoring = {.context = context, .outcome = outcome};
-    size_t most = !replays_below(context->txn, LEVEL_7) ? UNDELETE_MAX : 1;
+    size_t most = replays_below(context->txn, LEVEL_7) ? 1 : UNDELETE_MAX;
     size_t n_fields = unpack_array(body), n = n_fields / 2;
     struct undeletion items[UNDELETE_MAX];
     uint64_t n_tags = 0;

@@ -271,7 +271,7 @@ unsigned quota_level(void)
 
 static const char *verb_to_raise(struct catalog_txn *txn)
 {
-    return !replays_below(txn, LEVEL_7) ? "update" : "set";
+    return replays_below(txn, LEVEL_7) ? "set" : "update";
 }
 
 enum error quota_refuse_bytes(struct catalog_txn *txn, struct bytes glob, const struct quota *quota,

@@ -407,7 +407,7 @@ static struct command_context try_row(struct catalog_txn *txn, const struct enve
 
     state->stamp_ms = stamp_next(txn, state->stamp_ms, entry->time_ms);
     context.stamp_ms = state->stamp_ms;
-    context.now_ms = !replays_below(txn, LEVEL_9) ? entry->time_ms : state->stamp_ms;
+    context.now_ms = replays_below(txn, LEVEL_9) ? state->stamp_ms : entry->time_ms;
     unpack_start(&body, envelope->body);
     undo_begin(&txn->catalog->undo);
     quota_forget(txn->catalog);

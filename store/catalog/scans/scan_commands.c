@@ -388,7 +388,7 @@ bool scan_record_has_news(struct unpacker body, struct digest *digest, struct by
 void apply_scan_record(const struct command_context *context, struct unpacker *body,
                        struct outcome *outcome)
 {
-    enum part last = !replays_below(context->txn, LEVEL_8) ? PART_EXCERPT : PART_FAILURE;
+    enum part last = replays_below(context->txn, LEVEL_8) ? PART_FAILURE : PART_EXCERPT;
     struct bytes scanner;
     struct digest digest;
     uint64_t part;

@@ -86,7 +86,7 @@ def test_times_for_the_history(filled, tmp_path):
     assert "between 30d" in command.run(filled, "gc", "update", "--promotions", "29d", "--force", code=64)
     assert "whole cluster" in command.run(filled, "gc", "update", "--audit", "90d", "--repositories", "a", code=64)
     command.run(filled, "gc", "update", "--tag-history", "90d")
-    assert "audit trail: 400d\nhistory of tags: 90d\nended promotions: forever" in command.run(filled, "gc", "show")
+    assert "audit trail: 400d\nhistory of tags: 90d\nclosed promotions: forever" in command.run(filled, "gc", "show")
     write(tmp_path, "gc", [{"audit": "9600h"}])
     command.run(filled, "apply", "-f", str(tmp_path))
     assert listed(filled, "history") == [{"audit": "400d", "tag_history": "forever", "promotions": "forever"}]
