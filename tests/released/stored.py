@@ -11,6 +11,8 @@ import subprocess
 import tarfile
 import tempfile
 
+import yaml
+
 import caisson
 import clocks
 
@@ -230,6 +232,8 @@ def _leaves(value, place=""):
         yield place, "an object" if isinstance(value, dict) else f"a list of {len(value)}"
         for key, inner in value.items() if isinstance(value, dict) else enumerate(value):
             yield from _leaves(inner, f"{place}/{key}")
+    elif value and place == "/json/yaml":
+        yield place, json.dumps(yaml.safe_load(value), default=str)  # The values count, but not their layout.
     elif value and WORDED.search(place):
         yield place, "a text"
     elif value and place.endswith("/summary") and value.startswith("gate "):

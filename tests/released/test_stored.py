@@ -62,6 +62,8 @@ def test_a_stored_backup_is_restored_and_goes_on(archive):
     with contextlib.closing(stored.Restored(archive)) as cluster:
         cluster.start()
         cluster.wait_copies()
+        caisson.wait_until(lambda: not any(cluster.status(node).get("misplaced") for node in stored.numbers(cluster)),
+                           60, "all copies are in their places")
         answers = list(cluster.then["answers"].items())
         different = [line for node in stored.numbers(cluster)
                      for line in stored.differences(cluster, node, dict(answers[node - 1::cluster.nodes]))
