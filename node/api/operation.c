@@ -110,9 +110,9 @@ static struct run *run_create(struct exchange *exchange, const struct api_operat
 /* --- repository patterns ---------------------------------------------------------------------- */
 
 /* Does the request replace a stored setting that could lose a restriction? */
-static bool may_remove(const struct run *run)
+static bool may_remove(const struct setting_handler *handler)
 {
-    return run->operation->setting != NULL && removals_concern(run->operation->setting->kind);
+    return handler != NULL && removals_concern(handler->kind);
 }
 
 static enum error check_removals(struct api_call *call, const struct setting_handler *handler)
@@ -132,7 +132,7 @@ static enum error check_patterns(struct api_call *call)
     const struct setting_handler *handler = run->operation->setting;
     const char *kind = handler != NULL ? handler->kind->list : run->operation->patterns;
     const struct pattern_scope scope = {.txn = call->txn};
-    enum error error = may_remove(run) ? check_removals(call, handler) : OK;
+    enum error error = may_remove(handler) ? check_removals(call, handler) : OK;
     json_t *all;
 
     if (error != OK) {
@@ -570,7 +570,7 @@ static void start(struct run *run)
     if (operation->change == NULL) {
         exchange_read_fresh(exchange, operation->is_local ? FRESH_LOCAL : FRESH_LATEST, answer);
     } else if (operation->reads_first || operation->retries || run->settings_seen != 0 ||
-               exchange_is_dry_run(exchange) || may_remove(run)) {
+               exchange_is_dry_run(exchange) || may_remove(run->operation->setting)) {
         exchange_read_fresh(exchange, FRESH_LATEST, change);
     } else {
         change(exchange);
