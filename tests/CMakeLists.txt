@@ -176,7 +176,7 @@ endforeach()
 # The simulator: raft/, store/, promotion/ and the renewal of certificates as they are, over virtual time, disks and
 # network. It defines libuv's functions and base/stream/stream.h itself; the rest that the product calls comes by
 # --wrap.
-file(GLOB files CONFIGURE_DEPENDS sim/world/*.c)
+file(GLOB files CONFIGURE_DEPENDS sim/world/*.c lib/old_commands.c)
 # longjmp between stacks is what fibers do.
 set_source_files_properties(sim/world/engine.c PROPERTIES COMPILE_OPTIONS "-U_FORTIFY_SOURCE")
 set(wrapped open close pread pwrite fdatasync fsync fallocate fstat stat rename unlink unlinkat mkdir
