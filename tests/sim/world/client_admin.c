@@ -97,14 +97,15 @@ static void build_member(struct operation *operation)
 
 static bool needs_last_level(void)
 {
-    return stages_are_contested() || bucket_is_there() || files_go_in_log() || votes_move();
+    return stages_are_contested() || bucket_is_there() || files_go_in_log() || votes_move() ||
+           tls_identity_are_there();
 }
 
 static void build_level(struct operation *operation)
 {
     command_member_announce(&operation->command, &operation->id, ACTOR,
                             world_current()->hosts[operation->argument].node_id,
-                            needs_last_level() ? LEVEL_10 : LEVEL_6, bytes_of_string("sim"));
+                            needs_last_level() ? LEVEL_FLOOR : LEVEL_6, bytes_of_string("sim"));
 }
 
 static void build_pipeline(struct operation *operation)
@@ -151,7 +152,7 @@ void clients_set_up_next(void)
         admin_begin(steps[step], 0);
     } else if (step - n_steps + 1 < world_current()->n_hosts) {
         admin_begin(build_member, step - n_steps + 1);
-    } else if ((retention_is_there() || tls_identity_are_there() || needs_last_level()) &&
+    } else if ((retention_is_there() || needs_last_level()) &&
                step - n_steps + 1 < 2 * world_current()->n_hosts) {
         admin_begin(build_level, step - n_steps + 1 - world_current()->n_hosts);
     } else if (retention_is_there() && step - n_steps + 1 == 2 * world_current()->n_hosts) {
