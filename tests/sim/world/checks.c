@@ -128,7 +128,8 @@ bool check_agree(void)
         struct host *host = &world->hosts[i];
         uint64_t applied = 0;
 
-        if (host->is_up && host->consensus != NULL) {
+        /* A follower briefly hides applied entries from the readers of its catalog. */
+        if (host->is_up && host->consensus != NULL && host->consensus->pace.held_from == 0) {
             applied = raft_last_applied(&host->consensus->raft);
         }
         index = i == 0 ? applied : index;
