@@ -169,6 +169,11 @@ static void members_timer_cb(uv_timer_t *timer)
     catalog_read_end(&txn);
     if (wanted.n_wanted > 0 && !host->is_stopping) {
         consensus_want_members(host->consensus, wanted.wanted, wanted.n_wanted);
+        /* A real node takes a checkpoint only after an upgrade, which few faults would meet. */
+        if (host->world->seed % 7 == 5) {
+            host->consensus->gossip.free_bytes = INT64_MAX; /* Virtual disks report no size. */
+            consensus_want_checkpoint(host->consensus, status.progress.applied_index / 16 * 16);
+        }
     }
 }
 
