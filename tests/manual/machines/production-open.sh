@@ -19,6 +19,7 @@ boot 1 2 3 4
 point_name_to 1 2 3
 for number in 1 2 3 4; do on $number 'apt install /given/released.deb'; done
 
+on 4 'systemctl stop caisson' # That release cannot tell the package that the node is alone.
 upgrade 4
 # Every client of this proxy looks local.
 on 4 'systemd-run systemd-socket-activate -l 8000 /lib/systemd/systemd-socket-proxyd 127.0.0.1:5000
