@@ -151,6 +151,14 @@ static bool has_password(const struct attempt *attempt, const struct guess *gues
            memcmp(attempt->password, guess->password, sizeof guess->password) == 0;
 }
 
+static uint64_t name_of(const struct guess *guess, uint64_t vote)
+{
+    if (vote == 0) {
+        memcpy(&vote, guess->password, sizeof vote);
+    }
+    return vote;
+}
+
 /* NULL: the record does not have it. */
 static struct attempt *find_attempt(struct record *record, uint64_t vote)
 {
@@ -165,7 +173,7 @@ static struct attempt *find_attempt(struct record *record, uint64_t vote)
 /* News of a refusal and of the login that ended it come from two nodes, in any order. */
 static bool has_ended(const struct record *record, uint64_t vote)
 {
-    for (size_t i = 0; i < PLACES; i++) {
+    for (size_t i = 0; vote != 0 && i < PLACES; i++) {
         if (record->ended[i] == vote) {
             return true;
         }
@@ -247,13 +255,14 @@ void failed_attempts_add(struct failed_attempts *failed_attempts, const struct g
     if (has_ended(record, vote)) {
         return;
     }
-    attempt = find_attempt(record, vote);
+    attempt = find_attempt(record, name_of(guess, vote));
     for (size_t i = 0; attempt == NULL && i < PLACES; i++) {
         attempt = record->attempts[i].time_ms == 0 ? &record->attempts[i] : NULL;
     }
     /* News that finds no place replaces nothing: the members that agreed to it count it. */
     if (attempt != NULL) {
-        *attempt = (struct attempt){.vote = vote, .time_ms = now_ms, .is_refused = is_wrong};
+        *attempt = (struct attempt){
+            .vote = name_of(guess, vote), .time_ms = now_ms, .is_refused = is_wrong};
         memcpy(attempt->password, guess->password, sizeof guess->password);
     }
 }
@@ -262,7 +271,7 @@ void failed_attempts_remove(struct failed_attempts *failed_attempts, const struc
                             uint64_t vote)
 {
     struct record *record = find(failed_attempts, guess);
-    struct attempt *attempt = record != NULL ? find_attempt(record, vote) : NULL;
+    struct attempt *attempt = record != NULL ? find_attempt(record, name_of(guess, vote)) : NULL;
 
     if (attempt != NULL && !attempt->is_refused) {
         attempt->time_ms = 0;
@@ -273,7 +282,7 @@ void failed_attempts_worked(struct failed_attempts *failed_attempts, const struc
                             uint64_t vote)
 {
     struct record *record = record_of(failed_attempts, guess);
-    struct attempt *attempt = find_attempt(record, vote);
+    struct attempt *attempt = find_attempt(record, name_of(guess, vote));
 
     if (attempt != NULL && !attempt->is_refused && !has_password(attempt, guess)) {
         memmove(record->ended + 1, record->ended, sizeof record->ended - sizeof vote);

@@ -45,7 +45,7 @@ void failed_attempts_tally(const struct failed_attempts *failed_attempts, const 
                            uint64_t now_ms, struct guess_tally *tally);
 
 /* Each attempt is named by the id of its vote, so that news of one never changes another, however
- * late it comes. An id is never 0. */
+ * late it comes. With a vote of 0, as from node/access/timing_mask.h, the password is the name. */
 
 /* Count a guess: the directory is about to be asked, here or at another node, or (is_wrong) has
  * refused it. */

@@ -16,15 +16,12 @@ static enum guess_decision judge(const struct failed_attempts *failed_attempts, 
     return failed_attempts_judge(failed_attempts, &guess, FAILED_ATTEMPTS_MAX, now_ms, &retry_ms);
 }
 
-constexpr uint64_t LOGIN = 1000; /* The vote of a login that worked. */
-
-/* The password is also the id of its vote. */
 static void add(struct failed_attempts *failed_attempts, uint8_t password, bool is_wrong,
                 uint64_t now_ms)
 {
     struct guess guess = guess_of(1, password);
 
-    failed_attempts_add(failed_attempts, &guess, password, is_wrong, now_ms);
+    failed_attempts_add(failed_attempts, &guess, 0, is_wrong, now_ms);
 }
 
 static void test_failed_attempts__no_more_than_a_few_reach_the_directory(void **)
@@ -58,7 +55,7 @@ static void test_failed_attempts__the_answer_about_one_decides_about_others(void
     add(failed_attempts, 1, false, 1000);
     assert_int_equal(judge(failed_attempts, 1, 1000), GUESS_WAIT); /* It may be right. */
     assert_int_equal(judge(failed_attempts, 2, 1000), GUESS_NEW);
-    failed_attempts_remove(failed_attempts, &first, 1);
+    failed_attempts_remove(failed_attempts, &first, 0);
     assert_int_equal(judge(failed_attempts, 1, 1000), GUESS_NEW);
     add(failed_attempts, 2, true, 1000);
     add(failed_attempts, 3, true, 1000);
@@ -140,8 +137,8 @@ static void test_failed_attempts__strangers_do_not_lock_anybody_out(void **)
     struct failed_attempts *failed_attempts = failed_attempts_open();
     struct guess right = guess_of(1, 7);
 
-    failed_attempts_worked(failed_attempts, &right, LOGIN);
-    failed_attempts_worked(failed_attempts, &right, LOGIN);
+    failed_attempts_worked(failed_attempts, &right, 0);
+    failed_attempts_worked(failed_attempts, &right, 0);
     for (uint8_t i = 1; i <= FAILED_ATTEMPTS_MAX; i++) {
         add(failed_attempts, i, true, 1000);
     }
@@ -160,8 +157,8 @@ static void test_failed_attempts__an_older_password_is_not_one_more(void **)
     struct failed_attempts *failed_attempts = failed_attempts_open();
     struct guess older = guess_of(1, 6), right = guess_of(1, 7);
 
-    failed_attempts_worked(failed_attempts, &older, LOGIN);
-    failed_attempts_worked(failed_attempts, &right, LOGIN);
+    failed_attempts_worked(failed_attempts, &older, 0);
+    failed_attempts_worked(failed_attempts, &right, 0);
     for (uint8_t i = 1; i <= FAILED_ATTEMPTS_MAX; i++) {
         add(failed_attempts, i, true, 1000);
     }
@@ -177,14 +174,14 @@ static void test_failed_attempts__people_are_remembered_while_there_is_room(void
 
     for (uint8_t i = 0; i < 8; i++) { /* Their records would have the same place. */
         failed_attempts_worked(failed_attempts,
-                               &(struct guess){.person = {1, 1, i}, .password = {7}}, LOGIN);
+                               &(struct guess){.person = {1, 1, i}, .password = {7}}, 0);
     }
     for (uint8_t i = 0; i < 8; i++) {
         struct guess guess = {.person = {1, 1, i}};
 
         for (uint8_t wrong = 1; wrong <= FAILED_ATTEMPTS_MAX; wrong++) {
             guess.password[0] = wrong;
-            failed_attempts_add(failed_attempts, &guess, wrong, true, 1000);
+            failed_attempts_add(failed_attempts, &guess, 0, true, 1000);
         }
         guess.password[0] = 7;
         assert_int_equal(
@@ -248,7 +245,7 @@ static void test_failed_attempts__the_limit_holds_however_members_lose_each_othe
 
     for (unsigned i = 0; i < MEMBERS; i++) {
         members[i] = failed_attempts_open();
-        failed_attempts_worked(members[i], &old, LOGIN);
+        failed_attempts_worked(members[i], &old, 0);
     }
     for (uint64_t run = 1; run <= 30000; run++) {
         uint64_t seed = run, now_ms = run * 2 * FAILED_ATTEMPTS_MS;
@@ -284,7 +281,7 @@ static void test_failed_attempts__the_last_two_right_passwords_pass(void **)
     for (uint8_t password = 6; password <= 8; password++) {
         struct guess right = guess_of(1, password);
 
-        failed_attempts_worked(failed_attempts, &right, LOGIN);
+        failed_attempts_worked(failed_attempts, &right, 0);
     }
     add(failed_attempts, 1, true, 1000);
     add(failed_attempts, 2, true, 1000);
