@@ -92,12 +92,13 @@ size_t yaml_typo_in_bytes(struct bytes text, size_t offset, bool *names_line, st
         odd = odd_character_find(text, odd.at + odd.size);
     }
     *names_line = odd.kind != ODD_NONE && bytes_find(text, '\0') < 0;
-    if (!*names_line) {
+    if (*names_line) {
+        odd_character_describe(text, odd, why);
+        offset = odd.at;
+    } else {
         reason_set(why, PLAIN_TEXT_REFUSAL);
-        return 1;
     }
-    odd_character_describe(text, odd, why);
-    for (before = bytes_slice(text, 0, odd.at + 1); before.size > 0; line++) {
+    for (before = bytes_slice(text, 0, offset + 1); before.size > 0; line++) {
         (void)plain_text_take_line(&before);
     }
     return line;
