@@ -2,7 +2,6 @@
 
 #include "base/assert.h"
 #include "base/error.h"
-#include "base/failpoint.h"
 #include "base/log.h"
 #include "raft/consensus.h"
 #include "raft/core.h"
@@ -48,7 +47,6 @@ static void verify(struct consensus *consensus, const struct storage_status *dis
 {
     struct checkpoint *checkpoint = &consensus->checkpoint;
 
-    FAILPOINT("checkpoint.before_verify");
     checkpoint->least = disk->snapshot_index + 1;
     checkpoint->phase = CHECKPOINT_VERIFYING;
     storage_snapshot_verify(consensus->io.storage, &checkpoint->verification, true, verified_cb);
@@ -58,7 +56,6 @@ static void finish(struct consensus *consensus)
 {
     struct checkpoint *checkpoint = &consensus->checkpoint;
 
-    FAILPOINT("checkpoint.before_trim");
     storage_forget(consensus->io.storage, checkpoint->end);
     checkpoint->phase = CHECKPOINT_IDLE;
     LOG_INFO("checkpoint: finished");

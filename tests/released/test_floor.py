@@ -146,11 +146,11 @@ def has_old_log(cluster, node):
     return (cluster.data_dir(node) / "log/segment-0000000000000001").exists()
 
 
-@pytest.mark.parametrize("point", ["log.before_seal", "snapshot.before_rename", "checkpoint.before_verify",
-                                   "checkpoint.before_trim"])
+@pytest.mark.parametrize("point", ["log.before_seal kill", "snapshot.before_rename kill", "snapshot.end kill",
+                                   "snapshot.end kill 2"])
 def test_a_node_is_killed_during_the_checkpoint_and_another_joins_after_it(open_stored, tmp_path, point):
     cluster = open_stored("7-killed")
-    (tmp_path / "plan").write_text(f"{point} kill\n")
+    (tmp_path / "plan").write_text(f"{point}\n")
     with versions.binary(caisson.built(caisson.DEBUG), CAISSON_FAILPOINTS=str(tmp_path / "plan")):
         cluster.restart(1)
     cluster.expect_exit(1)
