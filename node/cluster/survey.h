@@ -21,8 +21,7 @@
  *        "addresses"                    the data address of each member, by its id
  *        "client_change_ms"}            see store/catalog/audit/client_change.h; 0 if none
  *
- * All
- * functions but survey_ask() are pure. */
+ * All functions but survey_ask() are pure. */
 
 #define SURVEY_PATH "/internal/v1/take-over"
 
