@@ -132,7 +132,7 @@ static enum error check_patterns(struct api_call *call)
     const struct setting_handler *handler = run->operation->setting;
     const char *kind = handler != NULL ? handler->kind->list : run->operation->patterns;
     const struct pattern_scope scope = {.txn = call->txn};
-    enum error error = may_remove(handler) ? check_removals(call, handler) : OK;
+    enum error error = handler != NULL && may_remove(handler) ? check_removals(call, handler) : OK;
     json_t *all;
 
     if (error != OK) {
