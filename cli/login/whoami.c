@@ -89,11 +89,11 @@ static void add_login(const struct cli_client *client, json_t *person)
     own_key_release(&own);
 }
 
+/* The local administrator has no account, so it gets 404. */
 static int add_rights(const struct cli_client *client, json_t *person)
 {
     json_t *rights;
-    int code = cli_fetch(client, &(struct cli_call){.method = "GET", .path = "/api/v1/access/own"},
-                         &rights);
+    int code = cli_fetch_or_new(client, "/api/v1/access/own", &rights);
 
     json_object_set(person, "grants", json_object_get(rights, "grants"));
     json_object_set(person, "deny", json_object_get(rights, "deny"));
