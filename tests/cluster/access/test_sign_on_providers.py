@@ -203,7 +203,7 @@ def test_the_reason_reaches_everybody(sso, cluster, tmp_path, back, kind):
 def test_access_test_finds_what_a_login_would(sso, cluster, tmp_path):
     def expect(code, words, **claims):
         (tmp_path / "token").write_text(sso.tokens(**claims)[1]["id_token"] + "\n")
-        done = command(cluster, tmp_path, "issuer" if claims else "access", "test", sso.name,
+        done = command(cluster, tmp_path, "issuer", "test", sso.name,
                        *(("--token-file", tmp_path / "token") if claims else ()))
         assert done.code == code and words in done.text, done
 

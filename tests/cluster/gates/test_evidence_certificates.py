@@ -78,4 +78,4 @@ def test_a_certificate_of_another_ca_does_not_count(cluster, tmp_path):
     ours, theirs = (authority.Authority(place) for place in places)
     shop = Shop(cluster, ours)
     Attacher(cluster).sign(1, shop.repository, shop.digest, [Certified(theirs, "ci")])
-    shop.wait_gate(2, "leads to no root")
+    shop.wait_gate(2, "does not chain to a trusted root")

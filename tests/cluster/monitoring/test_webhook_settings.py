@@ -91,7 +91,7 @@ def test_files_round_trip_without_the_url(node, tmp_path):
     assert "whole URL" in run(node, "apply -f", file, code=64)
     write(url=URL, paused=True)
     run(node, "apply -f", file)
-    run(node, "config export", tmp_path / "export")
+    run(node, "config export --to", tmp_path / "export")
     exported = "".join(path.read_text() for path in (tmp_path / "export").rglob("*.yaml"))
     assert HIDDEN in exported and "s3cret" not in exported
     run(node, "config diff -f", tmp_path / "export")

@@ -61,7 +61,7 @@ def test_a_rollback_names_versions_and_warns_before_it_undoes_a_rollback(node):
     prod.release("web", "3.6.0", "3.7.0", "3.8.0")
     back = "prod/web stable: 3.8.0 -> 3.7.0"
     dry = prod.run("rollback", "prod/web", "--dry-run")
-    assert back in dry.stderr and "3.7.0" not in dry.stdout and "undoes" not in dry.stderr
+    assert back in dry.stdout and "undoes" not in dry.stderr
     assert back in prod.run("stage", "rollback", "prod", "--dry-run").stdout
     with Terminal("rollback", "prod/web", "--reason", "broken", "--wait", "30s", env=prod.env) as terminal:
         terminal.expect("[y/N]")
@@ -95,8 +95,9 @@ def test_a_rollback_warns_of_vulnerabilities_also_under_a_virtual_name(node):
             worker.scan(risky.release("web", version)["items"][0]["digest"], findings)
         risky.api("/virtuals/all", "PUT", {"members": ["risky"]})
         for name in ("risky/web", "all/web"):
-            shown = risky.run("rollback", name, "--dry-run").stderr
-            assert "risky/web stable: 1.2.0 -> 1.1.0" in shown and "at least 1 critical and 0 high" in shown
+            dry = risky.run("rollback", name, "--dry-run")
+            shown = dry.stderr
+            assert "risky/web stable: 1.2.0 -> 1.1.0" in dry.stdout and "at least 1 critical and 0 high" in shown
         risky.run(*shown.partition("see caisson ")[2].split()[:3])
         assert "vulnerabilities" not in risky.run("rollback", "risky/web", "--to-revision", "1", "--dry-run").stderr
 

@@ -411,8 +411,10 @@ static void test_down__owner_gone_is_an_unknown_upload(void **)
     char location[512];
 
     open_session(0, "gone", location);
+    assert_int_equal(ask_status(0, "PATCH", location, NULL, BYTES_LITERAL("x")), 202);
     node_stop(&cluster.nodes[0]);
-    assert_int_equal(ask_status(1, "PATCH", location, NULL, BYTES_LITERAL("x")), 404);
+    assert_int_equal(ask_status(1, "PATCH", location, "Content-Range: 1-1", BYTES_LITERAL("y")),
+                     404);
 }
 
 static void test_down__no_quorum_is_503_and_keeps_the_session(void **)

@@ -72,7 +72,6 @@ struct holder_case {
     struct {
         uint64_t member;
         unsigned answer;
-        size_t n_bytes;
     } steps[5];
     const char *evidence; /* NULL: the goal is not met. */
     const char *silent_after;
@@ -96,14 +95,8 @@ static void run_holder_case(const struct holder_case *row)
     confirmation = confirm(CONTENT, options);
     scripted_settle();
     for (size_t i = 0; row->steps[i].member != 0; i++) {
-        struct peer_request *request;
-
         if (verdict.n > 0 || confirmation_awaited(confirmation) != row->steps[i].member) {
             fail_msg("%s: step %zu asks \"%s\"", row->name, i + 1, scripted_awaited().text);
-        }
-        request = scripted_call(row->steps[i].member)->request;
-        if (row->steps[i].n_bytes > 0) {
-            request->events->piece(request, bytes_slice(CONTENT, 0, row->steps[i].n_bytes));
         }
         scripted_answer(row->steps[i].member, row->steps[i].answer);
         scripted_settle();
@@ -172,7 +165,7 @@ static void test_exit__needs_enough_holders_that_have_read_their_files(void **)
 
 static void test_holder__only_status_204_is_a_good_copy(void **)
 {
-    static const unsigned others[] = {NO_CONNECTION, CUT, TIMED_OUT, 200, 201, 400, 410, 500, 503};
+    static const unsigned others[] = {NO_CONNECTION, CUT, TIMED_OUT, 200, 201, 400, 404, 500, 503};
 
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
         char name[32];
@@ -187,25 +180,6 @@ static void test_holder__only_status_204_is_a_good_copy(void **)
     }
 }
 
-static void test_holder__of_an_older_version_must_send_its_file(void **)
-{
-    static const struct confirmation_options whole = {.exit = COPY_REMOVAL},
-                                             quick = {.exit = COPY_REMOVAL, .is_quick = true};
-    const struct holder_case cases[] = {
-        {"both send all", "---", whole, .steps = {{2, 404}, {2, 200, 10}, {3, 404}, {3, 200, 10}},
-         .evidence = "23"},
-        {"a byte is missing", "---", whole, .steps = {{2, 404}, {2, 200, 9}}},
-        {"it has no file", "---", whole, .steps = {{2, 404}, {2, 404, 10}}},
-        {"it is cut", "---", whole, .steps = {{2, 404}, {2, CUT, 10}}, .silent_after = "2"},
-        {"the last byte", "---", quick, .steps = {{2, 404}, {2, 206, 1}, {3, 204}},
-         .evidence = "23"},
-        {"another byte", "---", quick, .steps = {{2, 404}, {2, 200, 1}}},
-        {"no byte", "---", quick, .steps = {{2, 404}, {2, 206}}},
-    };
-
-    RUN_HOLDER_CASES(cases);
-}
-
 static void test_holder__is_asked_for_a_quick_check_only_if_that_is_enough(void **)
 {
     scripted_open("--");
@@ -216,10 +190,7 @@ static void test_holder__is_asked_for_a_quick_check_only_if_that_is_enough(void 
         scripted_settle();
         assert_string_equal(strrchr(scripted_call(2)->line, '/'),
                             is_quick ? "/check?quick=10" : "/check?quick=0");
-        scripted_answer(2, 404);
-        scripted_settle();
-        assert_string_equal(scripted_call(2)->headers, is_quick ? "Range: bytes=9-\n" : "");
-        scripted_answer(2, 404);
+        scripted_answer(2, 204);
         scripted_settle();
     }
     scripted_close();
@@ -725,7 +696,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_exit__needs_enough_holders_that_have_read_their_files),
         cmocka_unit_test(test_holder__only_status_204_is_a_good_copy),
-        cmocka_unit_test(test_holder__of_an_older_version_must_send_its_file),
         cmocka_unit_test(test_holder__is_asked_for_a_quick_check_only_if_that_is_enough),
         cmocka_unit_test(test_holder__that_is_down_is_asked_last_or_not_at_all),
         cmocka_unit_test(test_file__this_node_reads_its_own_first),
