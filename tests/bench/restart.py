@@ -58,15 +58,19 @@ def waits(cluster, manifest, writes, seconds):
     return found
 
 
+def snapshots_started(cluster):
+    return len(re.findall(r"snapshot at index \d+ started", cluster.log(1)))
+
+
 def snapshot_waits(cluster):
     """Those waits while no snapshot is taken, and while one after the other is."""
     manifest = cluster.dir / "manifest.json"
     manifest.write_bytes(cluster.image("restart")[2])
     cluster.push_image(1, "bench/app", "first", "restart")
     quiet = waits(cluster, manifest, "500x", 2)
-    begun = cluster.log(1).count("begins")
+    begun = snapshots_started(cluster)
     busy = waits(cluster, manifest, "20", 20)
-    if cluster.log(1).count("begins") == begun:
+    if snapshots_started(cluster) == begun:
         raise AssertionError("no snapshot was taken")
     return quiet, busy
 
