@@ -565,7 +565,7 @@ static const char *advice_about(const json_t *hold)
 }
 
 /* Fetch the holds, with those that cover a digest, or the stage of a pipeline. stage: NULL for a
- * digest. The caller owns *out. */
+ * digest. The caller owns *out, which lacks "covering" if the stage is gone or hidden. */
 static int fetch_covering(const struct cli_args *args, const char *key, const char *value,
                           const char *stage, json_t **out)
 {
@@ -582,10 +582,7 @@ static int fetch_covering(const struct cli_args *args, const char *key, const ch
     code = cli_fetch(args->client,
                      &(struct cli_call){.method = "GET", .path = buffer_string(&path)}, out);
     buffer_release(&path);
-    return code == CLI_OK && json_object_get(*out, "covering") == NULL
-               ? cli_fail(CLI_FAILED,
-                          "the server does not tell which other holds apply: see caisson hold list")
-               : code;
+    return code;
 }
 
 /* Name the quarantines that still block the image: those of its index, of its parts, and of an
@@ -687,6 +684,14 @@ static int run_unquarantine(const struct cli_args *args)
     return with_holds(args, unquarantine);
 }
 
+/* If the server does not say which holds cover a stage, any pattern may. */
+static bool may_cover(const json_t *hold, const char *pipeline, const char *stage)
+{
+    return !has(hold, "kind", "quarantine") &&
+           (has(hold, "pipeline", "") || has(hold, "pipeline", pipeline)) &&
+           (has(hold, "stage", "") || has(hold, "stage", stage));
+}
+
 /* Is it a freeze of just this stage? One that names no pipeline is so only if no other has a stage
  * of this name, which is known if the pipeline was found by it. */
 static bool is_freeze_of(const json_t *hold, const char *pipeline, const char *stage)
@@ -702,22 +707,28 @@ static bool is_freeze_of(const json_t *hold, const char *pipeline, const char *s
 static int report_freezes(const struct cli_args *args, const char *pipeline, const json_t *lifted)
 {
     const char *stage = args->items[0];
-    const json_t *holds, *covering;
+    const json_t *holds, *covering, *list;
     json_t *answer;
     int code = fetch_covering(args, "pipeline", pipeline, stage, &answer);
 
     holds = json_object_get(answer, "holds");
     covering = json_object_get(answer, "covering");
-    for (size_t i = 0; i < json_array_size(covering); i++) {
-        const char *id = cli_text(json_array_get(covering, i), "id");
+    list = covering != NULL ? covering : holds;
+    if (code == CLI_OK && covering == NULL) {
+        code = cli_filtered_list_check(answer);
+    }
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const char *id = cli_text(json_array_get(list, i), "id");
         const json_t *hold = find_by_id(holds, id);
         const char *repositories = cli_text(hold, "repositories");
 
-        if (find_by_id(lifted, id) != NULL) {
+        if (find_by_id(lifted, id) != NULL ||
+            (covering == NULL && !may_cover(hold, pipeline, stage))) {
             continue;
         }
-        if (has(json_array_get(covering, i), "kind", "freeze")) {
-            cli_note("another hold freezes %s%s%s: %s %s", stage,
+        if (has(json_array_get(list, i), "kind", "freeze")) {
+            cli_note("another hold %s %s%s%s: %s %s",
+                     covering == NULL && repositories[0] != '\0' ? "may freeze" : "freezes", stage,
                      repositories[0] != '\0' ? " for " : "", repositories, advice_about(hold), id);
             code = CLI_BLOCKED;
         } else if (hold != NULL) {

@@ -277,6 +277,15 @@ def test_unfreeze_succeeds_only_if_promotions_can_enter(new_shop, scope, code):
             shop("hold", "delete", hold)
 
 
+def test_the_freeze_of_a_deleted_pipeline_can_be_lifted(new_shop):
+    shop = new_shop()
+    hold = shop.json("stage", "freeze", shop.prod, "--reason", "incident")["id"]
+    shop("pipeline", "delete", shop.name, "--yes")
+    assert hold in shop("hold", "list").stdout
+    shop("stage", "unfreeze", shop.prod, "--pipeline", shop.name)
+    assert hold not in shop("hold", "list").stdout
+
+
 def test_holds_end_by_the_names_that_made_them(new_shop):
     shop = new_shop()
     digest, image = shop.push("web", "1.0"), f"{shop.dev}/web:1.0"
