@@ -20,7 +20,6 @@
 #include "store/catalog/machine/catalog.h"
 #include "store/catalog/members.h"
 #include "store/catalog/name.h"
-#include "store/catalog/replay.h"
 #include "store/catalog/repositories/manifest_commands.h"
 #include "store/catalog/retention/retention_rules.h"
 #include "store/catalog/table.h"
@@ -120,7 +119,7 @@ static void set_up(struct load *load)
     apply(load, &command);
     command = new_command();
     id = next_id(load);
-    command_member_announce(&command, &id, BYTES_LITERAL("bench"), 1, LEVEL_6,
+    command_member_announce(&command, &id, BYTES_LITERAL("bench"), 1, LEVEL_12,
                             BYTES_LITERAL("1.0"));
     apply(load, &command);
     pack_array(&globs, 1);
