@@ -277,12 +277,16 @@ def test_unfreeze_succeeds_only_if_promotions_can_enter(new_shop, scope, code):
             shop("hold", "delete", hold)
 
 
-def test_the_freeze_of_a_deleted_pipeline_can_be_lifted(new_shop):
-    shop = new_shop()
-    hold = shop.json("stage", "freeze", shop.prod, "--reason", "incident")["id"]
-    shop("pipeline", "delete", shop.name, "--yes")
+def test_the_freeze_of_a_deleted_stage_can_be_lifted(cluster, new_shop):
+    shop = new_shop(more=["extra"])
+    extra = "extra" + shop.name
+    hold = shop.json("stage", "freeze", extra, "--reason", "incident")["id"]
+    stages = [{"name": shop.dev, "repos": f"{shop.dev}/*", "write": "open"},
+              {"name": shop.prod, "repos": f"{shop.prod}/*", "write": "promotion-only", "from": shop.dev}]
+    answer = put_json(cluster, 1, f"/api/v1/pipelines/{shop.name}", {"pipeline": shop.name, "stages": stages})
+    assert answer.status == 200, answer
     assert hold in shop("hold", "list").stdout
-    shop("stage", "unfreeze", shop.prod, "--pipeline", shop.name)
+    shop("stage", "unfreeze", extra, "--pipeline", shop.name)
     assert hold not in shop("hold", "list").stdout
 
 
