@@ -9,11 +9,9 @@
 #include "cli/promotion/promotion.h"
 #include "cli/report.h"
 #include "cli/table.h"
-#include "cli/terminal.h"
 
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 static bool is_in_state(const json_t *tag, const char *state)
 {
@@ -22,37 +20,16 @@ static bool is_in_state(const json_t *tag, const char *state)
 
 /* --- every tag -------------------------------------------------------------------------------- */
 
-/* For the table without the column RELEASE, in which these tags look like any other. */
-static void note_withdrawn(const json_t *body)
+static void print_tags(const json_t *body)
 {
-    char state[CLI_PROMOTION_TEXT_MAX];
-    const json_t *repository, *tag;
-    size_t i, k;
-
-    fflush(stdout);
-    json_array_foreach(json_object_get(body, "repositories"), i, repository)
-    {
-        json_array_foreach(json_object_get(repository, "tags"), k, tag)
-        {
-            if (is_in_state(tag, "withdrawn")) {
-                cli_note("%s:%s was %s", cli_text(repository, "name"), cli_text(tag, "name"),
-                         cli_release_state(json_object_get(tag, "release"), state));
-            }
-        }
-    }
-}
-
-static void print_tags(const json_t *body, bool is_terminal)
-{
-    static const char *const headings[] = {"REPOSITORY", "TAG", "DIGEST", "SINCE"};
-    static const char *const for_people[] = {"REPOSITORY", "TAG",    "VERSION",
-                                             "RELEASE",    "DIGEST", "SINCE"};
+    static const char *const headings[] = {"REPOSITORY", "TAG",    "VERSION",
+                                           "RELEASE",    "DIGEST", "SINCE"};
     char state[CLI_PROMOTION_TEXT_MAX];
     const json_t *repository, *tag;
     struct cli_table table;
     size_t i, k;
 
-    cli_table_init(&table, is_terminal ? 6 : 4, is_terminal ? for_people : headings);
+    cli_table_init(&table, 6, headings);
     json_array_foreach(json_object_get(body, "repositories"), i, repository)
     {
         cli_ids_shorten(json_object_get(repository, "tags"), "digest", CLI_DIGEST_SHORT);
@@ -62,11 +39,8 @@ static void print_tags(const json_t *body, bool is_terminal)
             cli_table_cell(&table, "%s%s%s", cli_text(repository, "name"),
                            cli_is_quiet() ? ":" : "", cli_is_quiet() ? cli_text(tag, "name") : "");
             cli_table_cell(&table, "%s", cli_text(tag, "name"));
-            if (is_terminal) {
-                cli_table_cell(&table, "%s", cli_text_or(tag, "version", "-"));
-                cli_table_cell(&table, "%s",
-                               cli_release_state(json_object_get(tag, "release"), state));
-            }
+            cli_table_cell(&table, "%s", cli_text_or(tag, "version", "-"));
+            cli_table_cell(&table, "%s", cli_release_state(json_object_get(tag, "release"), state));
             cli_table_cell(&table, "%s", cli_text(tag, "digest"));
             cli_cell_time(&table, json_object_get(tag, "since"));
         }
@@ -176,13 +150,12 @@ static void print_revisions(const json_t *body)
 
 void cli_stage_content_print(const json_t *body)
 {
-    bool is_terminal = terminal_columns(STDOUT_FILENO) > 0; /* Scripts count the columns. */
     size_t n_over = 0;
 
     if (cli_is_brief()) {
         n_over = print_current(body);
     } else {
-        print_tags(body, is_terminal);
+        print_tags(body);
     }
     if (cli_is_quiet()) {
         return;
@@ -192,8 +165,5 @@ void cli_stage_content_print(const json_t *body)
         fflush(stdout);
         cli_note("to see %zu replaced or withdrawn release%s too, add -o wide", n_over,
                  cli_plural((int64_t)n_over));
-    }
-    if (!is_terminal) {
-        note_withdrawn(body);
     }
 }

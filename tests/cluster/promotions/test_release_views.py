@@ -177,9 +177,8 @@ def test_each_state_has_its_reason_and_revision(story):
     assert story.states("--revision", "7")["2.0.0"] == ("replaced by 2.1.0", 7)
     shown = story("image", "show", f"{story.web}:1.0.0").stdout
     assert f"release in {story.web}: replaced by 1.1.0 (revision 2)\n" in shown, shown
-    piped = story("stage", "show", story.prod)
-    assert piped.stdout.split("\n")[0].split() == ["REPOSITORY", "TAG", "DIGEST", "SINCE"]
-    assert f"{story.web}:2.1.0 was withdrawn by a rollback (revision 8)" in piped.stderr
+    piped = [" ".join(line.split()) for line in story("stage", "show", story.prod).stdout.splitlines()]
+    assert any(line.startswith(f"{story.web} 2.1.0 2.1.0 withdrawn by a rollback (revision 8)") for line in piped)
     with Terminal("stage", "show", story.prod, env=story.env) as terminal:
         assert "withdrawn" in terminal.wait()
     assert f"withdrew {story.web}:15.0.0-alpine" in story("stage", "history", story.prod).stdout

@@ -73,7 +73,7 @@ def test_a_rollback_names_versions_and_warns_before_it_undoes_a_rollback(node):
     assert back in prod.at_terminal("promotion", "show", newest)
     assert ["prod/web", "3.7.0", "stable"] in [
         line.split()[:3] for line in prod.at_terminal("stage", "show", "prod").splitlines()]
-    assert prod.run("stage", "show", "prod").stdout.split()[:4] == ["REPOSITORY", "TAG", "DIGEST", "SINCE"]
+    assert "withdrawn by a rollback" in prod.run("stage", "show", "prod").stdout
     assert "web 3.7.0 (stable) returned to prod" in prod.run("event", "list").stdout
     prod.api("/users/dev", "PUT", {"password": "dev-password", "bindings": [
         {"actions": ["pull"], "repositories": "prod-dev/**"}]}, status=201)
