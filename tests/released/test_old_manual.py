@@ -26,9 +26,18 @@ CHANGES = {
     "that of `cluster init` or `backup restore` admits two": [  # The audit trail counts its uses, in further entries.
         ("docs/access/audit.md", "4      ...         node node-3", "... node node-3"),
         ("docs/access/audit.md", "5      ...         admin added", "... admin added")],
+    "`kind: pipeline` and `name: shop`": [  # Only a step that prepares the page has the old form.
+        ("tests/manual/docs/operate/bucket.steps", "pipeline: shop\n", "kind: pipeline\nname: shop\n"),
+        ("tests/manual/docs/operate/bucket.steps", " repos: ", " repositories: ")],
 }
 # The same for the steps alone, where they depend on the machine that runs the tests.
-OF_THE_MACHINE = (("/usr/bin/python3", sys.executable), ("mount -t tmpfs tmpfs /usr/local", "cover /usr/local"))
+OF_THE_MACHINE = (
+    ("/usr/bin/python3", sys.executable), ("mount -t tmpfs tmpfs /usr/local", "cover /usr/local"),
+    ("-keyout ca.key", "-addext keyUsage=critical,keyCertSign -keyout ca.key"),  # Today's Python requires it of a CA.
+    # On a fast machine, the waiting promotion commits while its repetition is planned.
+    ("refresh\ncaisson promote", """refresh
+timeout 60 sh -c 'until caisson tag list test/shop/web -q | grep -q "1.3.0$"; do sleep 0.2; done'
+caisson promote"""))
 # These need the machines of the production cluster, which this test does not set up.
 LEFT_OUT = {"docs/install/ansible.md", *manual.PRODUCTION}
 PROGRAMS = {"COSIGN_2": conda_tool.COSIGN_2, "COSIGN_3": conda_tool.COSIGN, "KYVERNO": conda_tool.KYVERNO,
@@ -71,14 +80,14 @@ def failure(tree, page, place):
     done = subprocess.run(
         [sys.executable, "-c", "import manual, pathlib, sys; manual.run(*map(pathlib.Path, sys.argv[1:]))",
          tree / page, place], cwd=tree / "tests/support/cluster", capture_output=True, text=True, check=False,
-        env={**os.environ, **tools, "CAISSON": str(caisson.BINARY)})
+        env={**os.environ, **tools, "CAISSON": str(caisson.built(caisson.BINARY))})
     return f"{page}: {done.stderr[-3000:]}" if done.returncode != 0 else None
 
 
 @rights.needs_namespaces
 @pytest.mark.parametrize("share", range(SHARES))
 @pytest.mark.parametrize("released", ["previous"], indirect=True)
-def test_the_recipes_of_the_previous_release_work(released, share, binary, tmp_path):
+def test_the_recipes_of_the_previous_release_work(released, share, tmp_path):
     tree = tmp_path / "tree"
     lay_out(released, tree)
     try:
