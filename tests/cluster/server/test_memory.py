@@ -54,6 +54,11 @@ class Image:
                         "gates": [{"id": "gate", **(gate or {"type": "signature", "keys": ["ci"]})}]}]}), 200)
         self.digest = cluster.push_image(1, self.repository, "1", self.name)
 
+    def outside_pipelines(self):
+        """In a pipeline, a node soon verifies each attachment, and that peak would be taken for the view's."""
+        caisson.expect(self.cluster.call(1, f"/api/v1/pipelines/{self.name}", "DELETE"), 204)
+        return self
+
     def statement(self, kind, predicate):
         return {"_type": "https://in-toto.io/Statement/v1", "subject": [{"digest": {"sha256": self.digest[7:]}}],
                 "predicateType": kind, "predicate": predicate}
@@ -185,7 +190,7 @@ def growth_mib(cluster, work):
 
 def test_a_view_needs_no_more_memory_than_the_text_of_the_sbom(fresh_cluster, tmp_path):
     cluster = fresh_cluster(nodes=1)
-    send = Image(cluster, Signer(tmp_path)).view(SPDX, {**PACKAGE, "x": costly(900_000)}, 1)
+    send = Image(cluster, Signer(tmp_path)).outside_pipelines().view(SPDX, {**PACKAGE, "x": costly(900_000)}, 1)
     assert growth_mib(cluster, send) < 40  # As a tree, these 3 MiB would take 130.
 
 
@@ -194,7 +199,8 @@ def test_a_view_needs_no_more_memory_than_the_text_of_the_sbom(fresh_cluster, tm
 def test_the_peak_of_one_document(fresh_cluster, tmp_path, name):
     cluster = fresh_cluster(nodes=1)
     most, prepare = CASES[name]
-    peak = growth_mib(cluster, prepare(Image(cluster, Signer(tmp_path))))
+    image = Image(cluster, Signer(tmp_path))
+    peak = growth_mib(cluster, prepare(image.outside_pipelines() if name.startswith("view") else image))
     print(f"{name}: {peak:.0f} MiB")
     assert peak < most
 
